@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// A pointer is the short text that stands for a file of Git LFS until its content is fetched. These are its sizes.
+// A Git LFS pointer is a short text that replaces a file until its content is fetched. These constants bound its size.
 const minPointerBytes, maxPointerBytes = 100, 1024
 
 var pointerPattern = sync.OnceValue(func() *regexp.Regexp {

@@ -46,8 +46,8 @@ func (c *Core) findDeafNodes() []*node {
 	if c.self.state != InstanceRunning || c.isTopologyAgreed() {
 		return nil
 	}
-	// If no peer hears the local node, the fault is its own, and the peers carry on without it. As a Master it would only
-	// duplicate their processes. In a cluster of two, however, neither node can tell where the fault is.
+	// If no peer hears the local node, the local node is at fault, and the peers continue without it. As a Master, the
+	// local node would only duplicate their processes. In a cluster of two, however, neither node can locate the fault.
 	side := c.localSide()
 	if len(side) == 1 && len(c.nodes) > 2 {
 		return nil
@@ -90,8 +90,8 @@ func (c *Core) forgetDeafness(n *node) {
 	}
 }
 
-// isMasterPartlyDeaf reports whether a running node follows a Master that does not hear that node. It is
-// false while any running node has a release that would not act on that.
+// isMasterPartlyDeaf reports whether a running node follows a Master that does not hear that node. The result is false
+// while any running node has a release that would not replace such a Master.
 func (c *Core) isMasterPartlyDeaf() bool {
 	running := c.runningNodes()
 	if slices.ContainsFunc(running, func(n *node) bool { return n.modes.Protocol < OneWayLinksProtocol }) {

@@ -211,7 +211,7 @@ func (c *Core) chooseDueStarts(app *application, due []*proc) []*proc {
 		}
 	}
 	blockers := matching(app.procs, func(p *proc) bool {
-		// A service that the user has stopped holds up nothing, but an unfinished step does.
+		// A service that the user has stopped does not block later processes, but an unfinished step does.
 		isNeeded := c.isDesired(p) || p.isStep() && c.isStoppedByUser(p)
 		return isNeeded && p.state.IsStopped() && c.blocksSequence(p) && !slices.Contains(wanted, p)
 	})

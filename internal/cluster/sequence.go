@@ -29,8 +29,8 @@ type SequenceMode int
 const (
 	// SequenceStart starts the targets that are down, including finished steps.
 	SequenceStart SequenceMode = iota
-	// SequenceComplete is like SequenceStart, but continues an earlier start. It leaves out the steps that still
-	// count, and starts nothing that follows a failed required process outside the targets.
+	// SequenceComplete is like SequenceStart, but continues an earlier start. It skips the steps whose success is still
+	// valid. If a required process that is not a target has failed, no later process starts.
 	SequenceComplete
 	// SequenceStop stops the targets wherever they run.
 	SequenceStop

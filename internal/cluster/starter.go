@@ -37,8 +37,8 @@ func (c *Core) needsDistribution(app *application) bool {
 	return app.neverStarted() || app.major || app.minor || isHalfStarted
 }
 
-// isLeftToStrategy reports whether the failure of an application is a matter for its failure strategies, which an
-// election must neither anticipate nor undo.
+// isLeftToStrategy reports whether the failure strategies of an application are responsible for its failure. An
+// election must neither act before those strategies nor undo their effect.
 func (c *Core) isLeftToStrategy(app *application) bool {
 	if app.neverStarted() {
 		return false

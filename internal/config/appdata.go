@@ -79,7 +79,7 @@ type StateDirectory struct {
 	UID int
 }
 
-// A DoubledProgram has one replica, which shares the app's data with a spare during each deploy.
+// A DoubledProgram has one replica, but runs twice during each deploy: a spare process uses the same data.
 type DoubledProgram struct{ Name, Command string }
 
 // DoublesInDeploys reports whether the program is a DoubledProgram. A static program writes nothing.
@@ -124,7 +124,7 @@ func (a *App) OverlapsState(folder string) bool {
 // MayBecomeSticky reports whether a SQLite database makes the app sticky, as far as its file decides that.
 func (a *App) MayBecomeSticky() bool { return a.Sticky == StickyAuto && !a.IsSpread }
 
-// SticksToFiles is like MayBecomeSticky for any written file in the app's data or HOME.
+// SticksToFiles is like MayBecomeSticky, but reports whether any written file in the app's data or HOME suffices.
 func (a *App) SticksToFiles() bool { return a.MayBecomeSticky() && a.WrittenFiles == RefuseWritten }
 
 // DeclaresData reports whether the app has a shared path or a state directory.

@@ -91,7 +91,7 @@ type Supvisors struct {
 	Log SupvisorsLog
 }
 
-// defaultLease outlasts a full link or a pause of some seconds, and still leaves time to stop the process.
+// defaultLease outlasts a congested link or a pause of a few seconds, and still leaves time to stop the process.
 const defaultLease = 15 * time.Second
 
 // LeaseDuration returns ownership_lease or its default.

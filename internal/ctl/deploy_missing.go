@@ -9,7 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
 )
 
-// refuseLFSPointers returns an error if there are pointers. alternative is the advice for files that are not needed.
+// refuseLFSPointers returns an error that lists the given Git LFS pointers, or nil if there are none. alternative tells
+// the user how to omit files that are not needed.
 func refuseLFSPointers(pointers []string, alternative string) error {
 	if len(pointers) == 0 {
 		return nil

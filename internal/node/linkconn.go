@@ -49,8 +49,9 @@ func connectEagerly(ctx context.Context, connect func(context.Context) (net.Conn
 	}
 }
 
-// A linkConn is a TCP connection that fails if an acknowledgement is overdue. After a dropout, a new connection is
-// quicker than the next retransmission. On a slow link it is not, so the limit grows with the measured round trip.
+// A linkConn is a TCP connection that fails if an acknowledgement is overdue. After a network outage, reconnecting is
+// quicker than waiting for the next retransmission. On a slow link, reconnecting takes longer, so the timeout grows
+// with the measured round trip.
 type linkConn struct {
 	net.Conn
 	raw        syscall.RawConn

@@ -5,11 +5,11 @@ import (
 	"io"
 )
 
-// progressBytes is the amount of one body that counts as progress. Short responses do not count, so that a caller
-// that repeats a question still runs out of time.
+// progressBytes is how many bytes of one body count as progress. Short responses do not count, so that a caller that
+// repeats a request still times out.
 const progressBytes = 16 << 10
 
-// WatchBody returns a body that restarts the timers of ctx while it is flowing.
+// WatchBody returns a body that restarts the timers of ctx as long as its transfer makes progress.
 func WatchBody(ctx context.Context, body io.ReadCloser) io.ReadCloser {
 	return &watchedBody{ReadCloser: body, timer: timerOf(ctx)}
 }

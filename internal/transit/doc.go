@@ -1,7 +1,7 @@
 // Package transit provides timeouts for requests that cross a network.
 //
-// A fixed timeout either makes everybody wait long for a dead host, or fails on a distant or congested link, where a
-// request on a new connection takes four round trips of a second or more. The caller of [WithTimeout] or [AfterFunc]
-// therefore names only the time that suits a fast link. That time grows with the round trip that the request measures,
-// and starts again while a large body is flowing.
+// A fixed timeout either makes every caller wait long for a dead host, or expires on a distant or congested link, where
+// a request on a new connection takes four round trips of a second or more. The caller of [WithTimeout] or [AfterFunc]
+// therefore passes only the timeout that suits a fast link. The timeout grows with the measured round-trip time, and
+// restarts as long as the transfer of a large body makes progress.
 package transit

@@ -16,11 +16,11 @@ const (
 	MaxExtension = 15 * time.Second
 	// roundTripsPerRequest covers the handshakes, the request, and the retransmission of several lost packets.
 	roundTripsPerRequest = 20
-	// connectGrace is the least time that an attempt to connect gets. The round trip is unknown until it ends.
+	// connectGrace is the minimum timeout of a connection attempt. The round trip is unknown until the attempt ends.
 	connectGrace = 3 * time.Second
 )
 
-// A Timer calls a function when the requests of a context have had their time. It is safe for concurrent use.
+// A Timer calls a function when the requests of a context time out. It is safe for concurrent use.
 type Timer struct {
 	// outer is the timer of an enclosing context, or nil.
 	outer   *Timer
@@ -30,9 +30,9 @@ type Timer struct {
 	timer    *time.Timer
 	hasEnded bool
 	began    time.Time
-	// roundTrip is the longest one that was measured.
+	// roundTrip is the longest round-trip time measured so far.
 	roundTrip time.Duration
-	// connecting has the start of each unfinished attempt to connect, by address.
+	// connecting holds the start time of each unfinished connection attempt, by address.
 	connecting map[string]time.Time
 	// handshakeBegan is the start of the latest TLS handshake, which reveals a slow link behind a nearby proxy.
 	handshakeBegan time.Time
@@ -82,7 +82,7 @@ func (t *Timer) Stop() bool {
 	return wasRunning
 }
 
-// Restart gives a running timer its whole time again.
+// Restart resets a running timer to its full timeout.
 func (t *Timer) Restart() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -16,7 +16,7 @@ type sequenceMerger struct {
 
 	mu sync.Mutex
 	// busy counts the operations that have not ended and do not wait for a sequence. The merger sends the waiting
-	// requests when it drops to 0.
+	// requests when busy drops to 0.
 	busy    int
 	waiting []*mergedSequence
 }
@@ -65,8 +65,8 @@ func (m *sequenceMerger) pause(ctx context.Context) {
 	}
 }
 
-// takeDue counts a pause, and returns the request to send now, or nil. Stops go first, because a node with nothing to
-// stop reaches the start of a restart before the other nodes.
+// takeDue decrements busy, and returns the request to send now, or nil. Stop requests go first, because a node with
+// nothing to stop reaches the second half of a restart before the other nodes.
 func (m *sequenceMerger) takeDue() *mergedSequence {
 	m.mu.Lock()
 	defer m.mu.Unlock()

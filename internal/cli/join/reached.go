@@ -22,8 +22,8 @@ func (v nodeView) hears(identifier string) bool {
 	return state == "RUNNING"
 }
 
-// checkReached returns an error unless a member has reached the daemon's port. Behind NAT or a firewall, a node hears
-// all members although none of them hears it.
+// checkReached returns an error unless a member has reached the daemon's port. Behind NAT or a firewall, a node
+// receives the updates of all members although no member receives the node's updates.
 func (h *host) checkReached(ctx context.Context) error {
 	var own nodeView
 	if err := call(ctx, h.next, "supvisors.get_supvisors_state", &own); err != nil {
@@ -39,7 +39,8 @@ func (h *host) checkReached(ctx context.Context) error {
 	return nil
 }
 
-// isReached reports whether a node and another one hear each other. The view of an unheard node may be outdated.
+// isReached reports whether this node and at least one peer receive each other's updates. The view of a peer whose
+// updates do not arrive may be outdated.
 func isReached(own nodeView, all []nodeView) bool {
 	return slices.ContainsFunc(all, func(peer nodeView) bool {
 		return peer.Identifier != own.Identifier && own.hears(peer.Identifier) && peer.hears(own.Identifier)

@@ -19,7 +19,7 @@ type Config struct {
 	// All lists every node that may own a process, or is nil if the list is unknown.
 	All   []string
 	Lease time.Duration
-	// IsDefault is true if the user has not chosen Lease. FormerDefault then replaces it while a member is older.
+	// IsDefault is true if the user has not set Lease. FormerDefault then applies while a member runs an OlderRelease.
 	IsDefault bool
 	Random    func() uint64
 }

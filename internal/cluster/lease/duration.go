@@ -20,8 +20,9 @@ const (
 	CurrentRelease
 )
 
-// SetMembers names the other members of the cluster by their nicknames. A member that is down counts with the release
-// that it ran last. In the state of an older release, which does not record that, all members count as older.
+// SetMembers records the releases of the other members, by nickname. A member that is down is assumed to have the
+// release that it last ran. If an older release wrote the saved state, that information is missing, and such a member
+// is assumed to have an OlderRelease.
 func (c *Core) SetMembers(members map[string]Release) {
 	wasUpgraded := !c.saved.KnowsReleases && c.saved.Longest > 0
 	var older []string
@@ -40,7 +41,7 @@ func (c *Core) SetMembers(members map[string]Release) {
 	c.adjustDuration()
 }
 
-// SetEnrolled names all nodes that have ever got a certificate of the cluster, as far as this node knows.
+// SetEnrolled records all nodes that have ever received a certificate of the cluster, as far as this node knows.
 func (c *Core) SetEnrolled(nicks []string) { c.enrolled = nicks }
 
 // wantedDuration returns the duration for which this node requests leases.
@@ -51,8 +52,8 @@ func (c *Core) wantedDuration() time.Duration {
 	return c.cfg.Lease
 }
 
-// announcedDuration returns the duration that a request states. It also covers the rest of a longer lease that this
-// node still holds, of which a new group knows nothing.
+// announcedDuration returns the lease duration to send in a request. The result covers the remaining time of any longer
+// lease that this node still holds, because a new Raft group has no record of that lease.
 func (c *Core) announcedDuration() time.Duration {
 	duration := c.wantedDuration()
 	for _, h := range c.held {
@@ -61,8 +62,8 @@ func (c *Core) announcedDuration() time.Duration {
 	return duration
 }
 
-// adjustDuration puts the wanted duration into effect. A longer one waits until all leases were renewed with it,
-// because a short lease would look as if it were about to end.
+// adjustDuration puts the wanted duration into effect. A longer duration takes effect only after all leases have been
+// renewed with it, because a short lease would otherwise appear to be about to expire.
 func (c *Core) adjustDuration() {
 	wanted := c.wantedDuration()
 	if wanted == c.duration {

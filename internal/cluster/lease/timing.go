@@ -57,7 +57,7 @@ func (c *Core) recordPace(nick string, lease time.Duration) {
 	}
 }
 
-// LeaderTimeout returns the silence after which a node looks for another leader.
+// LeaderTimeout returns how long the leader may be silent before a node looks for another leader.
 func LeaderTimeout(lease time.Duration) time.Duration { return silentTicks * TickPeriod(lease) }
 
 func (c *Core) leaderTimeout() time.Duration { return LeaderTimeout(c.duration) }
@@ -78,7 +78,7 @@ func (c *Core) Tick(now Time) {
 	if g := c.group; g != nil {
 		wasLeader := g.isLeader()
 		// The vote was split. Speed up the next election, because the lease owners have little time left.
-		// On a slow link, such haste would discard the votes on their way, or split the next vote too.
+		// On a slow link, an early election would discard the votes in transit, or split the next vote too.
 		if status := g.node.BasicStatus(); status.RaftState == raft.StateCandidate && status.GetTerm() == g.splitTerm {
 			ticks = 2
 			c.nextTick = now.Mono + c.tickJitter()
@@ -107,8 +107,9 @@ func (c *Core) onLeaderMessage() {
 	c.enterIdle(c.leaderSeenAt + c.tickJitter())
 }
 
-// remindOfLeader sends a heartbeat to a member that looks for the leader. After a dropout, its leases may not last
-// until the next regular one. The heartbeat has no commit index, so it is valid whatever the member's log contains.
+// remindOfLeader sends a heartbeat to a member that is looking for the leader. After a network outage, the member's
+// leases may expire before the next regular heartbeat. The heartbeat has no commit index, so it is valid whatever the
+// member's log contains.
 func (c *Core) remindOfLeader(nick string) {
 	g, hello := c.group, c.hellos[nick]
 	if hello.group == g.number && hello.ID == g.Members[nick].ID {

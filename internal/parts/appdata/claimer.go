@@ -29,7 +29,8 @@ func (p *searchPace) nextDelay() time.Duration {
 	return min(max(time.Since(p.lastActivity)/4, firstSearch), lastSearch)
 }
 
-// A claimer makes an app sticky that runs only on this node, and has written files that it must not leave.
+// A claimer makes an app sticky if the app runs only on this node and has written files that a failover must not leave
+// behind.
 type claimer struct {
 	*keeper
 	searchPace

@@ -17,7 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/transit"
 )
 
-// This file reports the data that an app of one node has left behind, as in a failover before it became sticky.
+// This file reports the data that a single-node app has left behind, as in a failover before the app became sticky.
 
 // A leftFinder looks for written data on this node that no claim protects. It tells the other nodes whether there is
 // any, so that they can report the loss while this node is down.

@@ -155,7 +155,7 @@ func (u stateUse) overlaps(folder string) bool {
 	return isInFolder(u.folder, folder) || isInFolder(folder, u.folder)
 }
 
-// isInFolder reports whether a path is a folder, or lies below it.
+// isInFolder reports whether path equals folder or lies below it.
 func isInFolder(path, folder string) bool { return strings.HasPrefix(path+"/", folder+"/") }
 
 func findStateUses(cfg *config.Config) (uses []stateUse) {

@@ -78,7 +78,8 @@ func (a *apps) findDroppedStateUses(cfg *config.Config) (dropped []stateUse) {
 	return dropped
 }
 
-// findRival describes an app or an account with another user that has all or part of the folder, or returns "".
+// findRival describes another app or account whose state directory overlaps u.folder and has a different user. It
+// returns "" if there is none.
 func (u stateUse) findRival(others []stateUse) string {
 	for _, other := range others {
 		switch {

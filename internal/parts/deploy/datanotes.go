@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/survey"
 )
 
-// This file words the notes of a deploy about the data of an app. In its functions, former is the version that the
-// roll-out has replaced. They ignore the errors of surveys, because the files that were found until then still count.
+// This file builds the notes that a deploy prints about an app's data. The parameter former is the version that the
+// roll-out has replaced. The functions ignore survey errors, because the files found before an error are still valid.
 
 func (d *driver) describeData(ctx context.Context, r *rollout.Rollout, former config.App) []progress.Note {
 	a, isApp := d.kinds[r.Subject.Kind()].(*apps)
@@ -43,7 +43,7 @@ func (a *apps) describeStickiness(ctx context.Context, r *rollout.Rollout, app, 
 	return nil
 }
 
-// describeSharing returns a note if an app has programs whose spares will use its data, and isDataNews agrees.
+// describeSharing returns a note if spare processes will use an app's data during deploys, and isDataNews is true.
 func (a *apps) describeSharing(ctx context.Context, r *rollout.Rollout, app, former config.App) []progress.Note {
 	var sections []string
 	for _, t := range a.local.Supervisor.Loaded().ReplicaTemplates() {

@@ -15,8 +15,8 @@ func (p *Part) duration() time.Duration {
 	return p.deps.Config.Supvisors.LeaseDuration()
 }
 
-// cutOffTimeout returns the silence of the leader after which this node assumes that it was cut off. With the default
-// timeouts, a dropout of a few seconds stays below it, and the peers lose the node only later.
+// cutOffTimeout returns how long the leader may be silent before this node assumes that it is cut off. By default, the
+// timeout is longer than a network outage of a few seconds, but expires before the peers count the node as lost.
 func (p *Part) cutOffTimeout() time.Duration {
 	if options := p.deps.Config.Supvisors; options.OwnershipLease == 0 && options.NodeTimeout == 0 {
 		return p.duration() * 3 / 5

@@ -29,7 +29,7 @@ func (p *Part) NoMajority() string {
 	}
 	timeout := p.cutOffTimeout()
 	if !v.Joined && v.Obstacle != lease.Unconfirmed {
-		timeout = majorityWait + lease.LeaderTimeout(p.duration()) // A new core counts its leader as that long silent.
+		timeout = majorityWait + lease.LeaderTimeout(p.duration()) // A new core backdates LeaderSeenAt.
 	}
 	if fence.Now()-v.LeaderSeenAt < timeout {
 		return ""

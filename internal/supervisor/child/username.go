@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/posix"
 )
 
-// provideUserName sets USER and LOGNAME for a command of an app, except those among the app's own variables. Like HOME,
-// they are not part of a process.Spec, because a changed Spec restarts its process.
+// provideUserName sets USER and LOGNAME for a command of an app, unless the app sets the variable itself. Like HOME,
+// these variables are not part of a process.Spec, because a changed Spec restarts its process.
 func (c *Command) provideUserName(own []string) {
 	account, err := user.LookupId(strconv.Itoa(posix.EffectiveUID(c.UID)))
 	if err != nil {

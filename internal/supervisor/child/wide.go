@@ -25,10 +25,10 @@ const (
 	minWideLog = 32 * wideSize
 )
 
-// wideBuffers has the buffers of wide reads.
+// wideBuffers holds the enlarged read buffers.
 var wideBuffers = sync.Pool{New: func() any { return new(make([]byte, wideSize)) }}
 
-// widener is a Child whose pipes and reads can be made wider.
+// widener is a Child whose pipes and read buffers can be enlarged.
 type widener interface {
 	widen(Stream)
 	widenReads(Stream)
@@ -41,7 +41,7 @@ func takesWideReads(to *log, spec *process.LogSpec) bool {
 	return !queued && len(to.servers) == 0 && !spec.EventsEnabled && (spec.MaxBytes == 0 || spec.MaxBytes >= minWideLog)
 }
 
-// countRead notes a read of size bytes, and widens the pipe or the reads when that is due.
+// countRead records a read of size bytes, and enlarges the pipe or the read buffer once its threshold is reached.
 func (o *output) countRead(size int) {
 	child, ok := o.session.child.(widener)
 	if !ok {

@@ -123,9 +123,9 @@ var spoilers = []struct {
 	}},
 }
 
-// TestBadLines has a cluster work in a bad network. A silence of 2 s, which ends a node with node_timeout=2, is nothing there: TCP sends what is lost
-// for the fourth time by then. So nodes come and go, until the network is good again. With the inactivity_ticks that such a network wants
-// the cluster rests in spite of it, and takes nodes back.
+// TestBadLines runs a cluster on a bad network. With node_timeout=2, a node is lost after 2 s of silence, but such a
+// silence is normal there: by then, TCP is sending a lost packet for the fourth time. Nodes therefore leave and rejoin
+// until the network recovers. With a suitable inactivity_ticks, the cluster stays stable and readmits nodes.
 func TestBadLines(t *testing.T) {
 	for _, s := range spoilers {
 		for _, ticks := range []int{2, 30} {

@@ -35,8 +35,8 @@ type Record struct {
 	Handover sticky.Claim `json:"handover,omitzero"`
 	// Temporary is a claim that only serves to stop an app that is not sticky for a restore.
 	Temporary sticky.Claim `json:"temporary,omitzero"`
-	// Automatic is the last claim that sticky=auto has made for plain files, and Disposable is the app's option of that
-	// name at that time.
+	// Automatic is the last claim that sticky=auto has made for plain files. Disposable is the value that the app's
+	// disposable option had at that time.
 	Automatic  sticky.Claim `json:"automatic,omitzero"`
 	Disposable []string     `json:"disposable,omitempty"`
 	// Restored identifies the snapshot that the node has restored last.

@@ -56,7 +56,7 @@ func (s Switch) provide(from, name string) (provided []string, err error) {
 	if !d.hasOwnFolder(seed) || !d.hasOwnFolder(shared) {
 		return nil, nil
 	}
-	// A journal must never meet a database from another source.
+	// A journal must never be placed beside a database from another source.
 	entries := slices.DeleteFunc(d.entriesOf(seed), func(e fs.DirEntry) bool {
 		return findCovering(s.From.Shared, path.Join(name, e.Name())) != "" || d.hasRelative(path.Join(shared, e.Name()))
 	})
@@ -81,7 +81,7 @@ func (s Switch) provide(from, name string) (provided []string, err error) {
 	return provided, nil
 }
 
-// hasRelative reports whether the database of a journal exists, or a journal of a database.
+// hasRelative reports whether a file's counterpart exists: the database for a journal, or a journal for a database.
 func (d Dir) hasRelative(name string) bool {
 	return len(d.companionsOf(name)) > 0 || slices.ContainsFunc(companionSuffixes, func(suffix string) bool {
 		database, isJournal := strings.CutSuffix(name, suffix)

@@ -28,8 +28,9 @@ var (
 // maxPackageListBytes limits how much of each of the packageLists is read.
 const maxPackageListBytes = 1 << 20
 
-// adviseSingleProcess returns the end of the advice to share an app's first path, or "". From then on, a spare uses the
-// same files as the process that it replaces, and a server that keeps its state in memory would overwrite them.
+// adviseSingleProcess returns a clause that recommends max_per_node=1, or "". The caller appends it to the advice to
+// share an app's first path. Once a path is shared, a spare process uses the same files as the process that it
+// replaces, and a server that keeps its state in memory would overwrite those files.
 func (d Dir) adviseSingleProcess() string {
 	var sections []string
 	for _, p := range d.App.DoubledPrograms {

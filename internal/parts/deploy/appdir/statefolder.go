@@ -12,8 +12,8 @@ import (
 // closedFoldersFile is the record that lists each state_directory that CloseStateFolder has handled.
 const closedFoldersFile = "closed-state-folders"
 
-// CloseStateFolder limits the state_directory of a user to its readers. It changes only the mode with which the daemon
-// creates folders, and only once, so that it keeps what an admin grants.
+// CloseStateFolder restricts access to a user's state_directory to the given readers. To preserve the access that an
+// admin grants, it changes the mode only once, and only if the folder has the mode that the daemon gives new folders.
 func (r Records) CloseStateFolder(name string, f Folder, uid int, readers sandbox.Readers) error {
 	var closed []string
 	_ = r.read(closedFoldersFile, &closed) // The first call finds no record.
@@ -31,7 +31,7 @@ func (r Records) CloseStateFolder(name string, f Folder, uid int, readers sandbo
 	})
 }
 
-// An Occupant describes whose a Folder is.
+// An Occupant describes the owner of a Folder, and whether the folder has files.
 type Occupant struct {
 	// UID is the owner, or the former owner of a locked folder.
 	UID int
@@ -40,7 +40,7 @@ type Occupant struct {
 	HasFiles bool
 }
 
-// Occupant returns the zero value if the folder is missing or cannot be read.
+// Occupant returns the folder's Occupant, or the zero value if the folder is missing or cannot be read.
 func (f Folder) Occupant() (found Occupant) {
 	_ = f.change("read", func(folder *os.File, info *unix.Stat_t) error {
 		found.UID = int(info.Uid)
