@@ -135,5 +135,5 @@ func (c *Core) explainHalt(p, failed *proc) string {
 	if step == nil {
 		return "the start sequence was interrupted"
 	}
-	return "the start sequence has halted at the required step " + step.ns.String()
+	return "the start sequence has halted at the required program " + step.ns.String()
 }

@@ -99,7 +99,7 @@ func (u *upload) selectAppFiles(
 		}
 	}
 	pointers := repository.OmitPlainFiles(ctx, folder.FindLFSPointers())
-	return folder, refuseLFSPointers(pointers, "name them in exclude of [app:"+header.Name+"]")
+	return folder, refuseLFSPointers(pointers, "add them to exclude in [app:"+header.Name+"]")
 }
 
 // findConversions asks Git how the checkout differs from what it would store. A failure is only a warning.

@@ -18,7 +18,7 @@ import (
 const CallPath = "/cluster/dashboard/call"
 
 // suspectTimeout is how long a suspected peer may take to send the response headers of a call. Other peers get
-// transit.Patience.
+// transit.MinTimeout.
 const suspectTimeout = 5 * time.Second
 
 const (
@@ -41,7 +41,7 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ctx, timeout := transit.AfterFunc(ctx, transit.Patience, cancel)
+	ctx, timeout := transit.AfterFunc(ctx, transit.MinTimeout, cancel)
 	ctx, earlyTimeout := transit.AfterFunc(ctx, suspectTimeout, func() {
 		if n.isResponsive(identifier) {
 			return

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// Patience is the shortest timeout for a request whose failure has a cost. It outlasts a dropout of 4 s, after which
+	// MinTimeout is the shortest timeout for a request whose failure has a cost. It outlasts a dropout of 4 s, after which
 	// TCP may not send again until the seventh second.
-	Patience = 8 * time.Second
+	MinTimeout = 8 * time.Second
 	// MaxExtension limits the time that a slow link adds to a timeout.
 	MaxExtension = 15 * time.Second
 	// roundTripsPerRequest covers the handshakes, the request, and the retransmission of several lost packets.

@@ -34,7 +34,7 @@ func (h *host) checkReached(ctx context.Context) error {
 		return err
 	}
 	if !isReached(own, all) {
-		return fmt.Errorf("no member has reached it. %s", h.adviseOnPort())
+		return fmt.Errorf("no cluster member has connected to this node. %s", h.adviseOnPort())
 	}
 	return nil
 }

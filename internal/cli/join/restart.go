@@ -175,7 +175,7 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
 	if len(nodes) < minNodes {
-		return fmt.Errorf("no member has reached it, or it reaches none. %s. "+
+		return fmt.Errorf("the cluster members cannot reach this node, or it cannot reach them. %s. "+
 			"If this node was removed, run supervisorctl undrain %s here", h.adviseOnPort(), h.newcomer.Nick)
 	}
 	if minNodes > 1 {

@@ -167,7 +167,7 @@ func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, e
 		}
 		timeout := nodeTimeout
 		if c.isLastChoice(address, failed) {
-			timeout = transit.Patience
+			timeout = transit.MinTimeout
 		}
 		nodes, err := c.probe(ctx, address, timeout)
 		if ctx.Err() != nil {

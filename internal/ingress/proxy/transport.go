@@ -61,7 +61,7 @@ func (p *Proxy) dial(ctx context.Context, network, address string) (net.Conn, er
 	case a.replica.isLocal():
 		c, err = p.dialWithin(ctx, connectTimeout, network, address)
 	case a.isLastChoice: // No better replica is waiting, so giving up early would gain nothing.
-		c, err = p.dialPeer(ctx, transit.Patience, a.replica.peer)
+		c, err = p.dialPeer(ctx, transit.MinTimeout, a.replica.peer)
 	default:
 		c, err = p.dialPeer(ctx, connectTimeout, a.replica.peer)
 	}

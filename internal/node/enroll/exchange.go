@@ -29,7 +29,7 @@ const (
 const (
 	maxMessage = 16 << 20 // The limit is in bytes.
 	// callTimeout limits a whole call to another node, and dialTimeout limits the TCP connect.
-	callTimeout = transit.Patience
+	callTimeout = transit.MinTimeout
 	dialTimeout = 5 * time.Second
 	// gossipFanout is the number of peers to which a node forwards a change. Those peers forward it in turn.
 	gossipFanout = 3

@@ -27,7 +27,7 @@ const (
 	maxTokens  = 4 << 20
 	// shareTimeout limits one request that sends tokens to a peer. maxShareWait limits how long a client that
 	// changes a token waits for those requests.
-	shareTimeout, maxShareWait = transit.Patience, time.Second
+	shareTimeout, maxShareWait = transit.MinTimeout, time.Second
 )
 
 type tokenList struct {

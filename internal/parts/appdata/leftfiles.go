@@ -149,7 +149,7 @@ func leftProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Problem:  fmt.Sprintf("%s runs on %s without the files that it has written on %s%s", k.app, current, node, files),
-			Impact:   "the app, its saves and its copies lack that data",
+			Impact:   "those files are missing from the running app, its backups and its copies",
 			Hint: "to return to those files, " + firstStep + wayBack + "; otherwise move them to " + current +
 				", or list them in disposable if you can afford to lose them",
 			Instance: "left on " + node,

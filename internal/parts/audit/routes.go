@@ -26,7 +26,7 @@ const (
 )
 
 const (
-	peerTimeout  = transit.Patience
+	peerTimeout  = transit.MinTimeout
 	maxSealBytes = 16 << 10
 )
 

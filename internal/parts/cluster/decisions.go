@@ -24,7 +24,7 @@ const decisionsPath = "/cluster/decisions"
 
 const (
 	decisionQueue   = 1024
-	decisionTimeout = transit.Patience
+	decisionTimeout = transit.MinTimeout
 	maxDecision     = 64 << 10
 )
 

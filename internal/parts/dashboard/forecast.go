@@ -30,7 +30,7 @@ type Forecast struct {
 	keepsTasks bool
 	// completesSequence is set if the cluster orders some of the starts although usesSequence is false.
 	completesSequence bool
-	// halt is not nil if a required step outside the action has failed, and keeps a process in Leaves.
+	// halt is not nil if a required program outside the action has failed, and keeps a process in Leaves.
 	halt error
 	// inTurn has the names with which an app is restarted replica by replica. It is nil for any other action.
 	inTurn []string

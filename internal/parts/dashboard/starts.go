@@ -107,7 +107,7 @@ func (s scenario) completingSequences(f Forecast) Forecast {
 			case completion.StillCounts(p):
 				f.leave(place, "it is a step that has already finished")
 			case blocker != nil:
-				reason := "the required step " + blocker.Namespec.String() + " has failed"
+				reason := "the required program " + blocker.Namespec.String() + " has failed"
 				f.leave(place, reason)
 				f.halt = fmt.Errorf("%s did not start: %s", place.Process, reason)
 			}

@@ -47,7 +47,7 @@ func (a *apps) closeStateFolders(name string, newUsers ...int) {
 			}
 		}
 		if err := records.CloseStateFolder(folder, stateFolder(folder), owner, readers); err != nil {
-			a.local.Log.Warn("cannot close a state_directory to other users", "app", name, "error", err)
+			a.local.Log.Warn("cannot restrict the permissions of a state_directory", "app", name, "error", err)
 		}
 	}
 }

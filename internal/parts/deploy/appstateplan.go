@@ -38,7 +38,7 @@ func (a *apps) planStateFolders(app config.App, cfg *config.Config, found *prefl
 				"give %s a state_directory with another name", use.folder, path, owner, app.Name))
 		case hasLeftFiles:
 			found.Warnings = append(found.Warnings, fmt.Sprintf("%s has files of an undeployed app, "+
-				"which %s takes over: choose another state_directory, unless it should have them", path, app.Name))
+				"which %s takes over: if it should not get them, choose another state_directory", path, app.Name))
 		default:
 			continue
 		}

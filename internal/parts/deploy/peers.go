@@ -39,7 +39,7 @@ const (
 
 const (
 	// peerTimeout is how long a node may take to accept an update or to return its status.
-	peerTimeout = transit.Patience
+	peerTimeout = transit.MinTimeout
 	// maxResponseBytes limits the size of a response from another node.
 	maxResponseBytes = 32 << 20
 	// The delay between attempts to send an update doubles from firstRetry up to lastRetry.

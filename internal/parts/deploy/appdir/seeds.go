@@ -70,7 +70,7 @@ func (s Switch) provide(from, name string) (provided []string, err error) {
 		}
 		switch {
 		case errors.Is(err, unix.EXDEV), errors.Is(err, fs.ErrPermission):
-			d.report(fmt.Sprintf("warning: shared: %q is not installed (%v): copy it to %s/%s",
+			d.report(fmt.Sprintf("warning: shared: cannot add %q (%v): copy it from your project to %s/%s",
 				child, errors.Unwrap(err), d.Path, sharedFolder))
 		case err != nil:
 			return provided, err
