@@ -56,7 +56,7 @@ func (s Switch) provide(from, name string) (provided []string, err error) {
 	if !d.hasOwnFolder(seed) || !d.hasOwnFolder(shared) {
 		return nil, nil
 	}
-	// A journal must never meet a database from another source.
+	// A journal must never be placed beside a database from another source.
 	entries := slices.DeleteFunc(d.entriesOf(seed), func(e fs.DirEntry) bool {
 		return findCovering(s.From.Shared, path.Join(name, e.Name())) != "" || d.hasRelative(path.Join(shared, e.Name()))
 	})
@@ -70,7 +70,7 @@ func (s Switch) provide(from, name string) (provided []string, err error) {
 		}
 		switch {
 		case errors.Is(err, unix.EXDEV), errors.Is(err, fs.ErrPermission):
-			d.report(fmt.Sprintf("warning: shared: %q is not installed (%v): copy it to %s/%s",
+			d.report(fmt.Sprintf("warning: shared: cannot add %q (%v): copy it from your project to %s/%s",
 				child, errors.Unwrap(err), d.Path, sharedFolder))
 		case err != nil:
 			return provided, err
@@ -81,7 +81,7 @@ func (s Switch) provide(from, name string) (provided []string, err error) {
 	return provided, nil
 }
 
-// hasRelative reports whether the database of a journal exists, or a journal of a database.
+// hasRelative reports whether a file's counterpart exists: the database for a journal, or a journal for a database.
 func (d Dir) hasRelative(name string) bool {
 	return len(d.companionsOf(name)) > 0 || slices.ContainsFunc(companionSuffixes, func(suffix string) bool {
 		database, isJournal := strings.CutSuffix(name, suffix)
