@@ -35,6 +35,8 @@ type PageResponse struct {
 	// Fault says why the page did not load despite its status. It is set only for a new replica, and only if the old
 	// version's page is complete.
 	Fault string `json:"-"`
+	// FinalStatus is the status after those redirects, or 0. It is known only for a new replica.
+	FinalStatus int `json:"-"`
 	// MayLackPage is copied from the URL's cluster.Takeover, only for a new replica. If it is true, status 400 counts as
 	// good.
 	MayLackPage bool `json:"-"`
@@ -46,6 +48,16 @@ func (r PageResponse) IsGood() bool { return r.hasGoodStatus() && r.Fault == "" 
 
 func (r PageResponse) hasGoodStatus() bool {
 	return r.Status != 0 && (r.Status != 400 || r.MayLackPage) && r.Status < 500
+}
+
+// MayShowMaintenance reports whether an old replica's response is status 503, or a redirect that may lead to it.
+func (r PageResponse) MayShowMaintenance() bool {
+	return r.Status == 503 || r.Status/100 == 3 && !r.IsComplete
+}
+
+// turnsVisitorAway reports whether the page is missing or forbidden, or demands a login.
+func (r PageResponse) turnsVisitorAway() bool {
+	return r.Status == 401 || r.Status == 403 || r.Status == 404
 }
 
 // String describes the response for users.
@@ -97,16 +109,45 @@ type PageComparison struct {
 	Program  process.Namespec
 	URL      string
 	Old, New PageSeries
+	// Initial has the old version's responses from before the deploy's first command, whereas Old has the latest.
+	Initial PageSeries
 	// IsFirst is true if the previous version has no page to compare with.
 	IsFirst bool
 	// IsRollback is true if the new version is an earlier one.
 	IsRollback bool
 }
 
-// Judge returns a *PageError if the new version fails where the old one works.
+// HasOldBroken reports whether the old page was better before the deploy's first command than it is now.
+func (c PageComparison) HasOldBroken() bool {
+	hasStoppedLoading := c.Initial.Last.IsComplete && !c.Old.Last.IsComplete
+	return c.Initial.Works() && (!c.Old.Works() || hasStoppedLoading)
+}
+
+// Baseline returns the responses that the new version has to match, which are the better of Initial and Old. A migration
+// that breaks the old version thus excuses no broken new one.
+func (c PageComparison) Baseline() PageSeries {
+	if c.HasOldBroken() {
+		return c.Initial
+	}
+	return c.Old
+}
+
+// IsInMaintenance reports whether both versions give status 503, either directly or after a redirect.
+func (c PageComparison) IsInMaintenance() bool {
+	if c.New.Last.Status == 503 {
+		return c.Old.Last.Status == 503
+	}
+	return c.New.Last.FinalStatus == 503 && c.Old.Last.MayShowMaintenance()
+}
+
+// HasEnteredMaintenance reports whether maintenance mode has begun during the deploy.
+func (c PageComparison) HasEnteredMaintenance() bool { return c.HasOldBroken() && c.IsInMaintenance() }
+
+// Judge returns a *PageError if the new version fails where the old one works, or worked before the deploy.
 func (c PageComparison) Judge() error {
-	isComparable := c.Old.Last.IsComplete || !c.New.Last.hasGoodStatus()
-	if c.New.Fails() && c.Old.Works() && isComparable {
+	baseline := c.Baseline()
+	isComparable := baseline.Last.IsComplete || !c.New.Last.hasGoodStatus()
+	if c.New.Fails() && baseline.Works() && isComparable && !c.IsInMaintenance() {
 		return &PageError{Comparison: c}
 	}
 	return nil
@@ -118,13 +159,21 @@ func (c PageComparison) Notes() []progress.Note {
 	if c.Old.Streak > 0 {
 		text += fmt.Sprintf(" (previous version: %s)", c.Old.Last)
 	}
+	before := c.Baseline().Last
+	hasChanged := before.IsGood() && before.Status != c.New.Last.Status
 	switch {
+	case c.IsInMaintenance():
+		return progress.Messages("warning: " + text + "; unless the site is in maintenance mode, " + c.hint())
 	case c.New.IsBad():
 		return progress.Messages("warning: " + text + "; " + c.hint())
 	case c.IsFirst, c.New.Last.MayLackPage:
 		return progress.Messages(text)
-	case c.New.Last.Status == 404 && c.Old.Last.IsGood() && c.Old.Last.Status != 404 && !c.IsRollback:
-		return progress.Messages("warning: " + text + "; if the page should exist, use rollback " + c.Program.Group)
+	case c.New.Last.turnsVisitorAway() && hasChanged && !c.IsRollback:
+		condition := "if the page should be open to all"
+		if c.New.Last.Status == 404 {
+			condition = "if the page should exist"
+		}
+		return progress.Messages("warning: " + text + "; " + condition + ", use rollback " + c.Program.Group)
 	}
 	return nil
 }
@@ -140,16 +189,30 @@ func (c PageComparison) hint() string {
 	return logs
 }
 
+func (c PageComparison) describeOld() string {
+	switch {
+	case c.Old.Streak == 0:
+		return "no replica responds"
+	case c.HasOldBroken() && c.Old.Works():
+		return c.Old.Last.String() + " and an incomplete page"
+	}
+	return c.Old.Last.String()
+}
+
 const hostHint = "check that the app accepts this host name, as in Django's ALLOWED_HOSTS"
 
-// PageError reports that a version does not serve a page that the previous version serves.
+// PageError reports that a version does not serve a page that the previous version has served.
 type PageError struct{ Comparison PageComparison }
 
 // Error implements error.
 func (e *PageError) Error() string {
 	c := e.Comparison
 	text := fmt.Sprintf("%s has failed %d requests in a row, the last with %s (previous version: %s)",
-		c.URL, c.New.Streak, c.New.Last, c.Old.Last)
+		c.URL, c.New.Streak, c.New.Last, c.describeOld())
+	if c.HasOldBroken() {
+		text += fmt.Sprintf("; both versions fail, but the page gave %s before the deploy, "+
+			"so a migration or an outage may be the cause", c.Initial.Last)
+	}
 	switch c.New.Last.Status {
 	case 400:
 		text += "; " + hostHint

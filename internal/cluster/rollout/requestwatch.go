@@ -7,35 +7,31 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
-const (
-	// A second look begins secondLookDelay after a sign, so that it misses the rest of a brief outage.
-	secondLookDelay  = 5 * time.Second
-	secondLookLength = 10 * time.Second
-	// timeoutReportDelay is how long it may take until the counts of the ingress show that a request has timed out.
-	timeoutReportDelay = 5 * time.Second
-)
+// timeoutReportDelay is how long it may take until the counts of the ingress show that a request has timed out.
+const timeoutReportDelay = 5 * time.Second
 
 // A RequestWatch decides whether visitors' requests fail the new version of one program on one node. The version fails
 // at once if it does worse than old replicas in the same seconds. Any other sign may have a cause outside the version,
 // such as a scanner, and must come again in a second look. The zero value is ready to use.
 type RequestWatch struct {
-	// base is the total from before the current period. A new period begins when a second look begins or has passed.
-	base RequestTally
-	// lookBegins is zero except during the delay before a second look.
-	lookBegins time.Time
+	// base is the total from before the current period. A new period begins with a second look, and after a soak that
+	// has had one. latest is the total of the previous step.
+	base, latest RequestTally
 	// ends is the end of the soak or the second look whose verdict is pending, or zero.
 	ends time.Time
 	// soaked is RequestTally.Soaked for that end.
 	soaked uint64
-	// suspected has the signs that the second look tests, and suspicion describes them.
-	suspected signs
-	suspicion string
-	warnings  []string
-	pairs     requestPairs
+	// hasSoakEnded is true from EndSoak until its verdict.
+	hasSoakEnded bool
+	look         secondLook
+	paces        failurePaces
+	warnings     []string
+	pairs        requestPairs
 }
 
 // EndSoak asks for a verdict on all requests that have begun until now.
 func (w *RequestWatch) EndSoak(now time.Time) {
+	w.hasSoakEnded = true
 	if now.After(w.ends) {
 		w.ends, w.soaked = now, 0
 	}
@@ -45,31 +41,40 @@ func (w *RequestWatch) EndSoak(now time.Time) {
 func (w *RequestWatch) IsPending() bool { return !w.ends.IsZero() }
 
 // IsLookingAgain reports whether a second look is planned or under way.
-func (w *RequestWatch) IsLookingAgain() bool { return w.suspected != 0 }
+func (w *RequestWatch) IsLookingAgain() bool { return w.look.exists() && !w.look.hasPassed }
 
 // NeedsBaseline reports whether Step needs the fields of total that describe the previous version.
 func (w *RequestWatch) NeedsBaseline(total RequestTally) bool {
 	t := total.since(w.base)
-	return w.IsLookingAgain() || w.IsPending() && t.Timeouts > 0 ||
+	judgesTimeouts := w.IsPending() || w.look.exists()
+	return w.IsLookingAgain() || judgesTimeouts && t.Timeouts > 0 ||
 		float64(t.Failed+t.LeftEarly+t.Doubtful) > toleratedShare*float64(t.Ended)
 }
 
 // Step takes the total of the version's requests, about once a second. It returns a *RequestsError if the version is bad.
 func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout time.Duration) error {
+	if total.IsInMaintenance {
+		w.beginPeriod(total)
+		return nil
+	}
+	w.paces.add(now, total.since(w.latest))
+	w.latest = total
 	t := total.since(w.base)
 	w.pairs.add(total, t.countsAbandoned(false))
-	if w.suspected&manyFailures != 0 && total.OldIsServing && w.pairs.isNewWorse() {
+	comparesPairs := w.IsLookingAgain() && w.look.suspected&manyFailures != 0
+	if comparesPairs && total.OldIsServing && w.pairs.isNewWorse() {
 		total.OldShare = w.pairs.oldFailed / w.pairs.count
 		return &RequestsError{Tally: total}
 	}
-	if !w.lookBegins.IsZero() {
+	if w.look.exists() && !w.look.hasBegun {
 		// Stale counts would move earlier failures into the second look.
-		if !now.Before(w.lookBegins) && (!total.IsStale || now.After(w.ends)) {
-			w.base, w.lookBegins, w.ends, w.soaked = total, time.Time{}, now.Add(secondLookLength), 0
+		if !now.Before(w.look.begins) && (!total.IsStale || now.After(w.ends)) {
+			w.look.begins, w.look.hasBegun = now, true
+			w.base, w.ends, w.soaked = total, now.Add(minQuietTime), 0
 		}
 		return nil
 	}
-	if w.IsLookingAgain() && t.OldEnded >= severalRequests { // A lasting outage may hit both versions.
+	if w.look.exists() && t.OldEnded >= severalRequests { // A lasting outage may hit both versions.
 		t.OldShare = max(t.OldShare, share(t.OldFailed, t.OldEnded))
 		t.OldHasSuccesses = t.OldHasSuccesses && t.OldFailed < t.OldEnded
 	}
@@ -82,24 +87,45 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 		w.soaked = cmp.Or(w.soaked, t.Ended+uint64(t.Open))
 		t.Soaked, t.IsWaiting = w.soaked, mayWait && t.hasOpenSince(now.Sub(w.ends))
 	}
-	switch found, reason := t.findSigns(isOver, w.suspected); {
-	case found&w.suspected != 0:
+	switch found, reason := t.findSigns(isOver, w.look.suspected); {
+	case found&w.look.suspected != 0:
 		return &RequestsError{Tally: t, Reason: joinClauses(reason, "requests had failed earlier, and failed again in a second look")}
 	case found != 0: // Each further look adds a kind of sign, so the looks come to an end.
-		w.suspected |= found
-		w.suspicion = joinClauses(t.String(), reason)
-		w.lookBegins = now.Add(secondLookDelay)
-		w.ends = w.lookBegins.Add(secondLookLength)
+		w.look = secondLook{
+			suspected: w.look.suspected | found,
+			suspicion: joinClauses(t.String(), reason),
+			begins:    now.Add(secondLookDelay),
+		}
+		w.ends = w.look.begins.Add(minQuietTime)
 	case !isOver || t.IsWaiting || mayWait && t.isUndecided():
 	case t.IsStale:
 		return &RequestsError{Tally: t, Reason: "the ingress does not report the latest requests"}
-	case w.IsLookingAgain():
-		warning := "warning: " + w.suspicion + "; this did not happen again in a second look" + t.describePaths()
-		*w = RequestWatch{base: total, warnings: []string{warning}}
+	case w.look.exists():
+		w.extendOrPassLook(now, t)
 	default:
-		w.ends = time.Time{}
+		w.ends, w.hasSoakEnded = time.Time{}, false
 	}
 	return nil
+}
+
+// extendOrPassLook decides on a second look whose requests, which are in t, have shown no sign so far.
+func (w *RequestWatch) extendOrPassLook(now time.Time, t RequestTally) {
+	if left := w.look.timeLeft(now, t, w.paces); left > 0 {
+		// Some signs show only at an end, so a long wait has several.
+		w.ends, w.soaked, w.look.hasPassed = now.Add(min(left, minQuietTime)), 0, false
+		return
+	}
+	w.warnings = []string{w.look.warn(t)}
+	if w.hasSoakEnded {
+		w.beginPeriod(w.latest)
+		return
+	}
+	w.ends, w.pairs, w.look.hasPassed = time.Time{}, requestPairs{}, true
+}
+
+// beginPeriod lets all requests in total pass.
+func (w *RequestWatch) beginPeriod(total RequestTally) {
+	*w = RequestWatch{base: total, latest: total, warnings: w.warnings}
 }
 
 // TakeWarnings describes the latest sign that a second look has not confirmed, unless an earlier call has done so.

@@ -124,3 +124,34 @@ func TestLastingFailuresFailVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondLookEndsWithAnswer(t *testing.T) {
+	every := func(gap, until int) func(int) uint64 {
+		return func(s int) uint64 { return countIf(s%gap == 0 && s <= until, 1) }
+	}
+	at := func(counts map[int]uint64) func(int) uint64 { return func(s int) uint64 { return counts[s] } }
+	for name, test := range map[string]struct {
+		failures   func(second int) uint64
+		successes  uint64
+		soak, ends int
+		fails      bool
+	}{
+		"every 3 s":           {failures: every(3, 999), soak: 20, ends: 33, fails: true},
+		"every 8 s":           {failures: every(8, 999), soak: 60, ends: 80, fails: true},
+		"every 15 s":          {failures: every(15, 999), soak: 80, ends: 150, fails: true},
+		"two minutes at most": {failures: every(40, 999), soak: 200, ends: 325},
+		"four mean gaps":      {failures: every(8, 48), soak: 60, ends: 80},
+		"ten quiet seconds":   {failures: at(map[int]uint64{1: 20, 14: 1}), soak: 10, ends: 24},
+		"burst":               {failures: at(map[int]uint64{1: 20}), soak: 10, ends: 16},
+		"after the look":      {failures: at(map[int]uint64{1: 20, 8: 2, 30: 2, 50: 1}), soak: 60, ends: 50, fails: true},
+		"usual failures": {
+			failures: func(s int) uint64 { return 1 + countIf(s == 1, 20) }, successes: 100, soak: 10, ends: 16,
+		},
+	} {
+		visit := func(s int, t *RequestTally) { t.visit(test.successes+test.failures(s), test.failures(s), 0) }
+		second, _, err := soakStory{soak: test.soak, visit: visit}.play()
+		if (err != nil) != test.fails || second != test.ends {
+			t.Errorf("%s: got %v in second %d, want failure %t in second %d", name, err, second, test.fails, test.ends)
+		}
+	}
+}

@@ -80,7 +80,7 @@ func (d *driver) listSiblings(spec *process.Spec) []cluster.ReplicaView {
 
 // setGateTerms sets the waits of a gate, and the page that the replica has to match, by what has caused the start.
 func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Spec, r *rollout.Rollout) {
-	g.beforeRollout = d.recallRestoredPage(ctx, spec)
+	g.beforeRollout = d.recallRestoredPage(spec)
 	if spec.Ready.Kind != process.CheckHTTP && !g.Old.IsBad() || g.beforeRollout.Works() {
 		g.loneWait = rollout.ShortPageWait
 	}
@@ -106,13 +106,13 @@ func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Sp
 		g.Old = rollout.SeriesOfServing(g.askSiblings(ctx))
 		g.askOld = func(context.Context) rollout.PageSeries { return rollout.PageSeries{} }
 	}
-	if g.loneWait == 0 && !g.Old.Works() && !d.mayHaveSiblings(spec) {
+	if g.loneWait == 0 && !g.Baseline().Works() && !d.mayHaveSiblings(spec) {
 		g.askSiblings = nil
 	}
 }
 
 // recallRestoredPage returns the earlier responses of a replica's version, if a failed roll-out is returning to it.
-func (d *driver) recallRestoredPage(ctx context.Context, spec *process.Spec) rollout.PageSeries {
+func (d *driver) recallRestoredPage(spec *process.Spec) rollout.PageSeries {
 	r := rolloutFor(d.snapshot().Rollouts, rollout.NewSubject(rollout.App, spec.App.Name))
 	if r.Phase != rollout.RollingBack || spec.App.Version == r.To.Number {
 		return rollout.PageSeries{}
@@ -120,7 +120,7 @@ func (d *driver) recallRestoredPage(ctx context.Context, spec *process.Spec) rol
 	for _, id := range d.newPageTrial(&r).listPages() {
 		isFront := id == pageID{program: id.program} || id.entry == spec.MainEntry()
 		if isFront && r.OldPageOf(id.program, id.entry).From == programOf(spec) {
-			return d.oldPages.recall(ctx, &r, id)
+			return d.oldPages.find(&r, id).expectedAfterRollback()
 		}
 	}
 	return rollout.PageSeries{}

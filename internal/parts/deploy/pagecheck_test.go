@@ -144,6 +144,9 @@ func TestPageAtEndOfSoak(t *testing.T) {
 		"four bad":       {old: good, next: changingPage(500, 4, 200)},
 		"always missing": {old: steadyPage(404), next: steadyPage(404)},
 		"now missing":    {old: good, next: steadyPage(404), warns: true},
+		"now forbidden":  {old: good, next: steadyPage(403), warns: true},
+		"now a login":    {old: good, next: steadyPage(401), warns: true},
+		"always a login": {old: steadyPage(401), next: steadyPage(401)},
 		"always bad":     {old: bad, next: bad, warns: true},
 		"outage begins":  {old: changingPage(200, 1, 500), next: bad, warns: true},
 		"old is unknown": {next: bad, warns: true},
@@ -157,6 +160,39 @@ func TestPageAtEndOfSoak(t *testing.T) {
 			warns := err == nil && len(notes) > 0 && strings.HasPrefix(notes[0].Text, "warning: ")
 			if (err != nil) != test.fails || warns != test.warns {
 				t.Errorf("%s: got %v with the notes %v", name, err, notes)
+			}
+		})
+	}
+}
+
+func TestPageThatWasGoodBeforeTheDeploy(t *testing.T) {
+	bad, closed, recovering := steadyPage(500), steadyPage(503), changingPage(500, 20, 200)
+	for name, test := range map[string]struct {
+		old, next pageScript
+		fails     bool
+	}{
+		"only the old fails":   {old: bad, next: steadyPage(200)},
+		"brief outage":         {old: recovering, next: recovering},
+		"maintenance":          {old: closed, next: closed},
+		"maintenance begins":   {old: changingPage(200, 1, 503), next: closed},
+		"both fail":            {old: bad, next: bad, fails: true},
+		"old has crashed":      {next: bad, fails: true},
+		"only the old has 503": {old: closed, next: bad, fails: true},
+		"only the new has 503": {old: bad, next: closed, fails: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			newCheck := func() *pageCheck {
+				c := newScriptedCheck(t.Context(), test.old, test.next)
+				c.Initial = rollout.SeriesOfServing(&rollout.PageResponse{Status: 200})
+				return c
+			}
+			g := pageGate{pageCheck: newCheck(), successorWait: rollout.DefaultPageWait}
+			if got := g.awaitStart(t.Context()); got.HasFailed != test.fails {
+				t.Errorf("%s: got the gate %+v", name, got)
+			}
+			err := newCheck().conclude(t.Context())
+			if (err != nil) != test.fails || err != nil && !strings.Contains(err.Error(), "both versions fail") {
+				t.Errorf("%s: got %v at the end of the soak", name, err)
 			}
 		})
 	}

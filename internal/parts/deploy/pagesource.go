@@ -47,6 +47,7 @@ func visitPage(
 ) rollout.PageResponse {
 	timeout := min(spec.RequestTimeout, pageTimeout)
 	visit := probe.Visit{Port: spec.Replica.Port, Entry: entry, Timeout: timeout, FollowUpTimeout: followUpTimeout}
+	visit.ProgramEntries = spec.Domains
 	app, _ := deps.Supervisor.Loaded().App(spec.Group)
 	for _, web := range app.WebPrograms {
 		visit.AppEntries = append(visit.AppEntries, web.Domains...)
@@ -55,7 +56,12 @@ func visitPage(
 	if err != nil {
 		return rollout.PageResponse{Failure: escapeControls(err.Error())}
 	}
-	return rollout.PageResponse{Status: result.Status, IsComplete: result.IsComplete, Fault: escapeControls(result.Fault)}
+	return rollout.PageResponse{
+		Status:      result.Status,
+		FinalStatus: result.FinalStatus,
+		IsComplete:  result.IsComplete,
+		Fault:       escapeControls(result.Fault),
+	}
 }
 
 // pageQuery asks a node to request a page from one of its replicas.
@@ -69,10 +75,20 @@ type pageQuery struct {
 	IsVisit bool `json:"visit,omitempty"`
 }
 
-// oldPage holds the latest responses of the version that a roll-out replaces.
+// oldPage holds the responses of the version that a roll-out replaces.
 type oldPage struct {
-	Rollout rollout.ID         `json:"rollout"`
+	Rollout rollout.ID `json:"rollout"`
+	// Series has the latest responses since the node's trial began, and Initial those from before the first command.
 	Series  rollout.PageSeries `json:"series"`
+	Initial rollout.PageSeries `json:"initial,omitzero"`
+}
+
+// expectedAfterRollback returns the responses that a restored replica should match.
+func (p oldPage) expectedAfterRollback() rollout.PageSeries {
+	if p.Initial.Works() && !p.Series.Last.MayShowMaintenance() {
+		return p.Initial
+	}
+	return p.Series
 }
 
 // oldPages asks the replicas of old versions on any node, and remembers their responses for the time after their stop.
@@ -101,12 +117,14 @@ func (o *oldPages) lookUp(_ context.Context, key string) oldPage {
 	return o.byPage[key]
 }
 
-// recall returns the responses that this node remembers.
-func (o *oldPages) recall(ctx context.Context, r *rollout.Rollout, id pageID) rollout.PageSeries {
-	if page := o.lookUp(ctx, id.key()); page.Rollout == r.ID {
-		return page.Series
+// find returns the responses that this node remembers for a roll-out, or the zero value.
+func (o *oldPages) find(r *rollout.Rollout, id pageID) oldPage {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if page := o.byPage[id.key()]; page.Rollout == r.ID {
+		return page
 	}
-	return rollout.PageSeries{}
+	return oldPage{}
 }
 
 // recallFromEarlierNodes asks the nodes that precede this one in the roll-out, latest first, for the old version's
@@ -117,8 +135,7 @@ func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollou
 	turn := max(slices.Index(r.Nodes, o.deps.NodeName), 0)
 	for _, nick := range slices.Backward(r.Nodes[:turn]) {
 		page, err := callNode(ctx, o.peers, nick, oldPagePath, o.lookUp, id.key())
-		if err == nil && page.Rollout == r.ID {
-			o.remember(r, id, page.Series)
+		if err == nil && page.Rollout == r.ID && page.Series.Streak > 0 {
 			return page.Series
 		}
 	}
@@ -126,9 +143,27 @@ func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollou
 }
 
 func (o *oldPages) remember(r *rollout.Rollout, id pageID, series rollout.PageSeries) {
+	o.update(r, id, func(page *oldPage) { page.Series = series })
+}
+
+func (o *oldPages) update(r *rollout.Rollout, id pageID, change func(*oldPage)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.byPage[id.key()] = oldPage{Rollout: r.ID, Series: series}
+	page := o.byPage[id.key()]
+	if page.Rollout != r.ID {
+		page = oldPage{Rollout: r.ID}
+	}
+	change(&page)
+	o.byPage[id.key()] = page
+}
+
+// recordInitial asks for a page before the deploy's first command. A task that is repeated after an upgrade in place
+// keeps the first responses.
+func (o *oldPages) recordInitial(ctx context.Context, r *rollout.Rollout, id pageID) {
+	if o.find(r, id).Initial.Streak == 0 {
+		series := o.askReplicas(ctx, r, id, rollout.PageSeries{})
+		o.update(r, id, func(page *oldPage) { page.Initial = series })
+	}
 }
 
 // save returns the remembered responses for an upgrade in place.
@@ -141,6 +176,26 @@ func (o *oldPages) save() map[string]oldPage {
 // ask extends a series by at least one response, and until the old version has shown whether it works. If no old
 // replica can be asked, it returns the remembered responses.
 func (o *oldPages) ask(ctx context.Context, r *rollout.Rollout, id pageID, series rollout.PageSeries) rollout.PageSeries {
+	series = o.askReplicas(ctx, r, id, series)
+	if series.Streak > 0 {
+		o.remember(r, id, series)
+		return series
+	}
+	series = o.find(r, id).Series
+	hasMoved := r.OldPageOf(id.program, id.entry).From != id.program
+	if series.Streak == 0 && hasMoved { // Within a program, the gate compares with the siblings instead.
+		series = o.recallFromEarlierNodes(ctx, r, id)
+		if series.Streak > 0 {
+			o.remember(r, id, series)
+		}
+	}
+	return series
+}
+
+// askReplicas is like ask, but remembers nothing. It returns the zero value if no old replica can be asked.
+func (o *oldPages) askReplicas(
+	ctx context.Context, r *rollout.Rollout, id pageID, series rollout.PageSeries,
+) rollout.PageSeries {
 	front, _ := findWebProgram(o.deps.Supervisor.Loaded(), id.program, r.To.Number).FrontPage()
 	q := pageQuery{Entry: cmp.Or(id.entry, front)}
 	server := r.OldPageOf(id.program, id.entry).From
@@ -156,16 +211,11 @@ func (o *oldPages) ask(ctx context.Context, r *rollout.Rollout, id pageID, serie
 			}
 			series = series.With(*response)
 			if series.IsBad() || series.Works() {
-				o.remember(r, id, series)
 				return series
 			}
 		}
 	}
-	series = o.recall(ctx, r, id)
-	if series.Streak == 0 && server != id.program { // Within a program, the gate compares with the siblings instead.
-		return o.recallFromEarlierNodes(ctx, r, id)
-	}
-	return series
+	return rollout.PageSeries{}
 }
 
 // askNode returns nil if the node is unreachable or too old, or no longer runs the replica.

@@ -47,7 +47,7 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 		},
 	}
 	c.askNew = func(ctx context.Context) (response rollout.PageResponse) {
-		if c.Old.Works() && c.Old.Last.IsComplete {
+		if baseline := c.Baseline(); baseline.Works() && baseline.Last.IsComplete {
 			response = visitPage(ctx, t.deps, spec, entry, pageTimeout)
 		} else {
 			response = fetchPage(ctx, spec, entry, pageTimeout)
@@ -56,12 +56,44 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 		return response
 	}
 	if slices.Contains(t.judged, program) {
-		c.Old = t.old.recall(ctx, t.rollout, id)
+		page := t.old.find(t.rollout, id)
+		c.Old = page.Series
 		if c.Old.Streak == 0 {
 			c.Old = c.askOld(ctx)
 		}
+		// If other nodes have replaced all old replicas, they have judged the version, and the siblings count instead.
+		if c.Old.Streak > 0 || !t.servesElsewhere(spec) {
+			c.Initial = page.Initial
+		}
 	}
 	return c
+}
+
+// servesElsewhere reports whether a replica of the same program and version serves on another node.
+func (t pageTrial) servesElsewhere(spec *process.Spec) bool {
+	return slices.ContainsFunc(findSiblings(t.deps.Scheduler.View(), spec, 0), func(r cluster.ReplicaView) bool {
+		return r.Nick != t.deps.NodeName && r.Info.Replica.Version == spec.App.Version
+	})
+}
+
+// isInMaintenance reports whether the old version's latest front page and a new replica's show maintenance mode.
+func (t pageTrial) isInMaintenance(ctx context.Context, program process.Namespec) bool {
+	for _, p := range t.deps.Supervisor.Processes() {
+		isNew := programOf(p.Spec) == program && p.Spec.App.Version == t.rollout.To.Number
+		if !isNew || p.Info.State != process.Running || !hasFrontPage(p.Spec) {
+			continue
+		}
+		id := pageID{program: program, entry: t.rollout.OldPageOf(program, p.Spec.MainEntry()).Entry}
+		c := rollout.PageComparison{Old: t.old.find(t.rollout, id).Series}
+		if c.Old.Streak == 0 {
+			c.Old = t.old.recallFromEarlierNodes(ctx, t.rollout, id)
+		}
+		if c.Old.Last.MayShowMaintenance() {
+			c.New = c.New.With(visitPage(ctx, t.deps, p.Spec, p.Spec.MainEntry(), oldPageFollowUpTimeout))
+		}
+		return c.IsInMaintenance()
+	}
+	return false
 }
 
 // judgeMovedPages checks the URLs that a starting replica takes over, apart from its front page. wait limits how long it
@@ -72,7 +104,7 @@ func (t pageTrial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait
 			continue
 		}
 		c := t.newCheck(ctx, spec, page.Entry)
-		if !c.Old.Works() {
+		if !c.Baseline().Works() {
 			continue
 		}
 		c.poll(ctx, wait, minPagePause)
@@ -94,6 +126,15 @@ func (t pageTrial) listPages() (pages []pageID) {
 	return pages
 }
 
+// recordInitialPages asks the old version before a command of the deploy can break it.
+func (t pageTrial) recordInitialPages(ctx context.Context) {
+	var all sync.WaitGroup
+	for _, id := range t.listPages() {
+		all.Go(func() { t.old.recordInitial(ctx, t.rollout, id) })
+	}
+	all.Wait()
+}
+
 // askOldVersion asks the old version before a trial changes anything, and once more before each stop of its replicas.
 func (t pageTrial) askOldVersion(ctx context.Context, trial *supervisor.Trial) {
 	var all sync.WaitGroup
@@ -108,7 +149,7 @@ func (t pageTrial) askOldVersion(ctx context.Context, trial *supervisor.Trial) {
 		}
 		for _, id := range t.listPages() {
 			// A version that does not respond is not asked again, because each timeout would delay its repair.
-			series := t.old.recall(ctx, t.rollout, id)
+			series := t.old.find(t.rollout, id).Series
 			if series.Last.Status != 0 && t.rollout.OldPageOf(id.program, id.entry).From == programOf(p.Spec) {
 				t.old.ask(ctx, t.rollout, id, series)
 			}

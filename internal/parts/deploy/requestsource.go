@@ -95,6 +95,7 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	tally.OldDoubtfulShare = outcomes.Doubtful.Share()
 	tally.SlowShare = outcomes.SlowShare()
 	tally.IgnoresAbandoned = outcomes.IsEstimate
+	tally.IsInMaintenance = tally.Failed > 0 && s.driver.newPageTrial(s.rollout).isInMaintenance(ctx, tally.Program)
 }
 
 func (s rolloutRequests) announceWait(what string) {

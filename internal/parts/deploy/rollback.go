@@ -52,7 +52,8 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 		}
 	}
 	err = errors.Join(err, d.explainFailure(trial.Soak(ctx, 0)))
-	return rollout.Outcome{Err: err, Notes: append(describeRuns(trial.Result()), d.warnAboutRestoredPages(&t.Rollout)...)}
+	notes := append(describeRuns(trial.Result()), d.describeRestoredSite(ctx, &t.Rollout)...)
+	return rollout.Outcome{Err: err, Notes: notes}
 }
 
 // warnAboutRestoredPages returns warnings that name this node's replicas whose page check fails after a rollback, and

@@ -72,10 +72,11 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	}
 	switch t.Action {
 	case rollout.Prepare:
-		o.Err = k.prepare(ctx, t)
+		d.newPageTrial(r).recordInitialPages(ctx)
+		o.Err = d.adviseOnBadPages(ctx, r, k.prepare(ctx, t))
 		d.recordFailure(ctx, title+" cannot be prepared", o.Err)
 	case rollout.Migrate:
-		o.Err = k.migrate(ctx, t)
+		o.Err = d.adviseOnBadPages(ctx, r, k.migrate(ctx, t))
 		d.recordFailure(ctx, "the migration of "+title+" has failed", o.Err)
 	case rollout.RunAfter:
 		o.Err = k.runAfter(ctx, t)
