@@ -178,6 +178,7 @@ func (s *System) spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 			c.closeAll()
 			return nil, err
 		}
+		c.widenAtStart(stream)
 	}
 	files := p.files(cmd)
 	for _, socket := range cmd.Sockets {

@@ -9,9 +9,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The daemon enlarges the pipe of a child that writes more than a few lines. A program that does not wait at a full
-// pipe, such as Node, then loses nothing if the daemon is a few milliseconds late. If the child keeps filling the pipe,
-// the daemon also reads more at once, so that the log needs fewer writes.
+// The daemon enlarges the pipes of its first children, and of those that write more than a few lines. A program that
+// does not wait at a full pipe, such as Node, then loses nothing if the daemon is a few milliseconds late. If a child
+// keeps filling its pipe, the daemon also reads more at once, so that the log needs fewer writes.
 const (
 	wideSize = 256 << 10
 	// widenAfter is how many bytes a stream must have carried before its pipe is enlarged.
@@ -65,11 +65,22 @@ func (c *osChild) widenReads(stream Stream) { c.hasWideReads[stream] = c.wide[st
 // widen implements widener: it enlarges the kernel buffer of the stream's pipe to wideSize. The pipe keeps its
 // size if maxWide pipes are already enlarged, or if the kernel refuses.
 func (c *osChild) widen(stream Stream) {
+	if c.wide[stream] {
+		return
+	}
 	if c.system.widePipeCount.Add(1) <= maxWide && growPipe(c.fds[stream]) {
 		c.wide[stream] = true
 		return
 	}
 	c.system.widePipeCount.Add(-1)
+}
+
+// widenAtStart enlarges a new pipe, because a burst may be a program's first output. It leaves half of maxWide to the
+// streams that turn out to need it.
+func (c *osChild) widenAtStart(stream Stream) {
+	if c.fds[stream] >= 0 && c.system.widePipeCount.Load() < maxWide/2 {
+		c.widen(stream)
+	}
 }
 
 // growPipe reports whether a pipe holds wideSize afterwards. A program may have made its own pipe larger than that.

@@ -41,6 +41,7 @@ func TestBusyChildGetsAWidePipe(t *testing.T) {
 					largest.Store(max(largest.Load(), int64(len(data))))
 				}
 			})
+			before := realSystem().widePipeCount.Load()
 			b.start()
 			b.await(process.Exited)
 			if wide := largest.Load() > readSize; wide != tt.wide {
@@ -49,7 +50,7 @@ func TestBusyChildGetsAWidePipe(t *testing.T) {
 			if got := b.read("out.1") + b.read("out"); got != string(text) {
 				t.Errorf("the log has %d bytes, want %d", len(got), len(text))
 			}
-			if n := realSystem().widePipeCount.Load(); n != 0 {
+			if n := realSystem().widePipeCount.Load() - before; n > 0 {
 				t.Errorf("%d pipes still count as wide", n)
 			}
 		})
@@ -58,7 +59,10 @@ func TestBusyChildGetsAWidePipe(t *testing.T) {
 
 // A burst needs room in the pipe before it begins, even if the log takes only small reads.
 func TestPipeGrowsAfterAFewLines(t *testing.T) {
-	for size, want := range map[int]int32{widenAfter - 1: 0, widenAfter: 1} {
+	const taken = maxWide / 2 // No more pipes are enlarged at a start.
+	before := realSystem().widePipeCount.Swap(taken)
+	defer realSystem().widePipeCount.Add(before - taken)
+	for size, want := range map[int]int32{widenAfter - 1: taken, widenAfter: taken + 1} {
 		var widePipes atomic.Int32
 		b := newBench(t, func(c *Config) {
 			c.Spec.Command = "head -c " + strconv.Itoa(size) + " /dev/zero"
