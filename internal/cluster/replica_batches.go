@@ -157,7 +157,7 @@ func (b *batch) noteObstacle(found obstacle, now time.Time) {
 	b.deadlines[found] = b.deadline
 }
 
-func (c *ownClaim) replicaName() process.Namespec {
+func (c StopClaim) replicaName() process.Namespec {
 	return process.Namespec{Group: c.Program.Group, Process: c.Replica}
 }
 

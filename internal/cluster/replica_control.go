@@ -27,6 +27,7 @@ type ControlReplicas struct {
 	// ChecksPages makes a restart fail if a page that was good turns bad.
 	ChecksPages bool
 	// IsForced lets a restart continue if its spare fails, and admits the new replicas whatever their pages are.
+	// It also skips the soak of changed secrets.
 	IsForced bool
 	// respectsLocks makes a restart of all replicas at once wait for update locks.
 	respectsLocks bool
@@ -200,7 +201,11 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 		first := len(request.records)
 		request.records = append(request.records, s.beginRestartRecords(ctl)...)
 		ctl.restart.records = request.records[first:]
-		request.end = func() { s.endRestarts(ctl.restart.records, ctl.hasSucceeded) }
+		request.restart = ctl.restart
+		request.end = func() {
+			s.endRestarts(ctl.restart.records, ctl.hasSucceeded)
+			ctl.restart.storeHalts()
+		}
 		request.outlivesClient = true
 		request.repliesEarly = !r.Wait
 	}

@@ -58,6 +58,8 @@ type replicaScheduler struct {
 	staleData []string
 	// views caches View.Programs. It is nil if it must be rebuilt.
 	views []*ProgramView
+	// lastSoakID is the ID of the latest Soak.
+	lastSoakID uint64
 }
 
 // program is a replicated program across the whole cluster.
@@ -101,6 +103,8 @@ type program struct {
 	// layout and view are the results of the last review. They are nil if no node offers the program.
 	layout *layout
 	view   *ProgramView
+	// worksSince is since when the Master has seen the program run well despite a settings.Halt, or zero.
+	worksSince time.Time
 }
 
 // nodeCondition holds the facts about a node on which the placement of all replicas depends.
@@ -437,6 +441,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 		p.missed.noticedAt = noDeadline
 	}
 	s.setView(p, s.buildProgramView(p.layout))
+	s.reviewHalt(p.layout)
 }
 
 // dropProgram forgets a program that no node has any more. If the application has no other program, dropProgram also

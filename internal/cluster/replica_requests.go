@@ -43,6 +43,8 @@ type replicaRequest struct {
 	advance func() requestState
 	// end, unless it is nil, runs once when the request has finished or timed out.
 	end func()
+	// restart is nil unless the request restarts replicas.
+	restart *replicaRestart
 	// claimant holds the stops that the request has claimed.
 	claimant claimant
 	// outlivesClient is true if the request continues after a Cancel event.
@@ -62,6 +64,8 @@ type requestState struct {
 	isWaiting bool
 	// awaitsRollout suspends the timeout, because a roll-out has deadlines of its own.
 	awaitsRollout bool
+	// awaitsSoak does the same for a Soak.
+	awaitsSoak bool
 	// steps grows as the request makes progress.
 	steps int
 	// needs is the longest time that one of the awaited replicas may take.
@@ -101,6 +105,10 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 		}
 	case ControlReplicas:
 		request, err = s.requestControl(r, ev.By)
+	case EndSoak:
+		s.endSoak(r)
+		s.core.emit(Reply{ID: ev.ID, Result: true})
+		return true
 	case Scale:
 		request, err = s.requestScale(r)
 	case ConfirmNode:
@@ -137,7 +145,7 @@ func (s *replicaScheduler) advanceRequests() {
 	s.beginMissedRestarts()
 	s.requests = slices.DeleteFunc(s.requests, func(r *replicaRequest) bool {
 		state := r.advance()
-		if state.steps > r.steps || state.awaitsRollout {
+		if state.steps > r.steps || state.awaitsRollout || state.awaitsSoak {
 			r.steps = state.steps
 			r.progressAt = s.core.currentTime()
 		}

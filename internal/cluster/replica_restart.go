@@ -28,6 +28,8 @@ type replicaRestart struct {
 	targets   map[controlledID]*restartTarget
 	lockWaits lockWaits
 	spares    requestedSpares
+	// trials has an entry for each program to which the restart brings changed secrets.
+	trials []*secretsTrial
 	// records holds the stored restarts that the request has begun. They get their clocks when they are written.
 	records []settings.Record
 	// haltReason is a clause that says why the restart stops no further replica, or "".
@@ -107,6 +109,12 @@ func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaR
 	for id, v := range ctl.before {
 		r.targets[id] = &restartTarget{needsRun: v.IsRunningTask}
 	}
+	for _, sel := range ctl.selections {
+		l := s.layoutOf(sel.program)
+		for _, v := range matching(l.view.RegularReplicas(), sel.has) {
+			r.openTrial(l, ctl.before[l.controlledID(v)])
+		}
+	}
 	return r
 }
 
@@ -118,6 +126,7 @@ func (r *replicaRestart) advance(state *requestState) {
 		return
 	}
 	if r.control.InTurn {
+		r.advanceTrials(targets, state)
 		r.stopInTurn(targets)
 		r.spares.awaitRemoval(state)
 		return
@@ -320,6 +329,12 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 			return nil // The replica belongs to an earlier stage, or may be about to fail.
 		}
 	}
+	if slices.ContainsFunc(r.trials, (*secretsTrial).isSoaking) {
+		for _, t := range ready {
+			t.delay = "its turn comes when the changed secrets have passed their soak"
+		}
+		return nil
+	}
 	if r.awaitsSpare(next) {
 		return nil
 	}
@@ -329,7 +344,18 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 			". To accept an outage, use stop and then start, or restart " + next.view.Name.Group + ":*"
 		return nil
 	}
-	return stage[:min(len(stage), max(b.limit-len(underWay), 0))]
+	limit := b.limit
+	if r.needsSoak(next.layout) {
+		limit = min(limit, 1)
+		// Repeating a halted restart must not cost a further replica, so the one with the latest secrets goes first.
+		stage = []*restartTarget{slices.MaxFunc(stage, compareSecrets)}
+	}
+	return stage[:min(len(stage), max(limit-len(underWay), 0))]
+}
+
+// compareSecrets orders two old children by the age of their secrets.
+func compareSecrets(a, b *restartTarget) int {
+	return cmp.Compare(a.view.Info.Replica.SecretsClock, b.view.Info.Replica.SecretsClock)
 }
 
 // awaitsSpare reports whether a replica must wait for its spare before stopping. If the spare has failed, awaitsSpare
@@ -373,6 +399,9 @@ func (r *replicaRestart) explainNoStart(t *restartTarget) string {
 
 // assess returns the view of a replica with the progress of its restart.
 func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
+	if soaked, isSoaked := r.assessSoak(r.targets[id], v); isSoaked {
+		return soaked
+	}
 	switch t := r.targets[id]; {
 	case t == nil:
 	case t.isOld && t.isOrdered && !t.isSpared:

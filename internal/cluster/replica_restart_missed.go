@@ -121,6 +121,10 @@ func (s *replicaScheduler) requestMissedRestarts(programs []*program) *replicaRe
 	}
 	request := &replicaRequest{isDetached: true, outlivesClient: true, progressAt: s.core.currentTime()}
 	ctl.restart = newReplicaRestart(s, ctl, &request.claimant)
+	request.restart = ctl.restart
+	for _, p := range programs {
+		ctl.restart.skipTrialIfRestarted(p.layout)
+	}
 	isInterrupted := false
 	request.advance = func() requestState {
 		if !isInterrupted && !s.mayContinueMissedRestarts(programs, restarts) {
@@ -133,6 +137,7 @@ func (s *replicaScheduler) requestMissedRestarts(programs []*program) *replicaRe
 		var retryAt time.Time
 		if !isInterrupted {
 			s.endRestarts(restarts, ctl.hasSucceeded)
+			ctl.restart.storeHalts()
 			if ctl.restart.hasOldChildren() {
 				retryAt = s.core.currentTime().Add(missedRestartRetry)
 			}

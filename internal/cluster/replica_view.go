@@ -29,6 +29,9 @@ type ProgramView struct {
 	IsManualTask bool
 	// IsRollingOut is true while a roll-out changes the program.
 	IsRollingOut bool
+	// IsRestarting is true while the program lacks only replicas that a restart is replacing, and none has failed.
+	// DegradedSince is reset when that ends.
+	IsRestarting bool
 	// Replicas is sorted by number. A job and a program with replicas=all have one entry for each eligible node, in
 	// the order of the nicks, or one pending entry if there is no such node. The spare, if any, is the last entry.
 	Replicas []ReplicaView
@@ -189,6 +192,7 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 			v.addSurplus(h, s.isStandIn(l, h), s.isHidden(h.node))
 		}
 	}
+	v.IsRestarting = s.isRestartProgressing(l, v.RegularReplicas())
 	v.summarize(l.view, s.core.currentTime())
 	return v
 }
@@ -255,7 +259,8 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 	})
 	switch {
 	case !isDegraded:
-	case previous != nil && previous.Data.State == sticky.Lost && p.Data.State != sticky.Lost:
+	case previous != nil && previous.Data.State == sticky.Lost && p.Data.State != sticky.Lost,
+		previous != nil && previous.IsRestarting && !p.IsRestarting:
 		p.DegradedSince = now
 	case previous != nil && previous.IsDegraded() && !previous.IsRollingOut && previous.MayBeComplete == p.MayBeComplete:
 		p.DegradedSince = previous.DegradedSince

@@ -25,6 +25,7 @@ type View struct {
 	// Batches holds the answers to the LocalBatchWanted events, by their IDs.
 	Batches  map[uint64]BatchView
 	Settings settings.Set // Settings holds the durable part of the desired state.
+	Soaks    []Soak       // Soaks lists the soaks for which the restarts of the local node wait.
 
 	// RefusesSettings is true if users cannot change the settings on this node, because it has a login and cannot
 	// authenticate its peers.
@@ -162,6 +163,7 @@ func (c *Core) View() *View {
 		Facts:        c.facts,
 		Programs:     c.replicas.programViews(),
 		Batches:      c.replicas.batchViews(),
+		Soaks:        c.replicas.soakViews(),
 		Settings:     c.settings.current,
 		MembersKnown: c.cfg.knowsMembers(),
 		rollingOut:   c.rollingOut,

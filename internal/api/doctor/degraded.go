@@ -50,6 +50,9 @@ func DegradedErrorTime(p *cluster.ProgramView) time.Time {
 	if !p.IsDegraded() || p.IsRollingOut || p.Data.State == sticky.Lost { // The check Data reports a lost data node.
 		return time.Time{}
 	}
+	if p.IsRestarting { // PendingReplicas sets the deadline.
+		return time.Time{}
+	}
 	if p.MayBeComplete { // The nodes that see all replicas judge the program, and the check Ports reports the link.
 		return time.Time{}
 	}

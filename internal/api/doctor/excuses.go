@@ -79,19 +79,27 @@ func PendingRepairs(v *cluster.View, now time.Time) (found []Problem) {
 	return found
 }
 
-// PendingReplicas returns the replicas whose absence a roll-out excuses.
+// PendingReplicas returns the replicas whose absence a roll-out or a restart excuses.
 func PendingReplicas(v *cluster.View) (found []Problem) {
 	for _, program := range v.Programs {
-		if !program.IsRollingOut || !program.IsDegraded() {
+		isExcused := program.IsRollingOut || program.IsRestarting
+		if !isExcused || !program.IsDegraded() {
 			continue
+		}
+		cause := "a restart"
+		if program.IsRollingOut {
+			cause = "a roll-out"
 		}
 		for _, r := range program.Replicas {
 			if !IsMissing(r) || r.IsBehindCut {
 				continue
 			}
-			p := excuse(Degraded, r.Name, "it is down during a roll-out: "+r.Reason)
+			p := excuse(Degraded, r.Name, "it is down during "+cause+": "+r.Reason)
 			if program.Options.IsOnAllNodes {
 				p.Instance += " " + r.Nick
+			}
+			if r.Info != nil && program.IsRestarting {
+				p.Grace += process.Seconds(max(r.Info.StopWaitSecs, int(r.Info.StopTime)))
 			}
 			if r.Info != nil && r.Info.State == process.Starting {
 				p.Grace += process.Seconds(max(r.Info.StartSecs, int(r.Info.StartTime)))

@@ -68,7 +68,7 @@ func Fold(problems []Problem, f Facts) (folded []Problem) {
 	for _, key := range slices.Sorted(maps.Keys(all.byKey)) {
 		folded = append(folded, all.byKey[key].problems()...)
 	}
-	return append(folded, failedDeploys(f)...)
+	return append(foldRejectedSecrets(folded), failedDeploys(f)...)
 }
 
 // incidents assigns problems and symptoms to their incidents.

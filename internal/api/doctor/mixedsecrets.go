@@ -14,7 +14,8 @@ func mixedSecrets(v *cluster.View) (found []Problem) {
 	for _, p := range v.Programs {
 		isRestarting := slices.ContainsFunc(v.Settings.Restarts(p.Name.Group, p.Name.Process),
 			func(r settings.Record) bool { return r.Kind == settings.Restarting })
-		if isRestarting || p.IsRollingOut || p.IsDegraded() || p.Unhealthy > 0 {
+		hasHalted := len(v.Settings.RejectedSecrets(p.Name.Group, p.Name.Process)) > 0
+		if isRestarting || hasHalted || p.IsRollingOut || p.IsDegraded() || p.Unhealthy > 0 {
 			continue // The replicas are about to change, or the program has a problem that names a suspect secret.
 		}
 		expected := expectedSecretsClock(v, p)

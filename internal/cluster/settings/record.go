@@ -29,6 +29,8 @@ const (
 	Restarting Kind = "restarting"
 	// Restarted is the last restart with that name that has succeeded. The value is the clock of its command.
 	Restarted Kind = "restarted"
+	// HaltedRestart holds the Halt of the program Key.Name. Releases up to 0.4 ignore it.
+	HaltedRestart Kind = "halted_restart"
 	// Port is the first port that the Master has chosen for the program Key.Name, which has port=auto.
 	Port Kind = "port"
 	// Secret is the variable Key.Name for all programs and commands of an app. Its value is in Record.Secret.

@@ -116,6 +116,22 @@ func (c *ReplicaCounts) Add(other ReplicaCounts) {
 	c.OldestOpen = max(c.OldestOpen, other.OldestOpen)
 }
 
+// Since returns what a sum has gained after an earlier reading. It keeps the open requests.
+func (c ReplicaCounts) Since(earlier ReplicaCounts) ReplicaCounts {
+	if c.Requests < earlier.Requests { // The sum has begun anew.
+		return c
+	}
+	c.Requests -= min(c.Requests, earlier.Requests)
+	c.Failed -= min(c.Failed, earlier.Failed)
+	c.Timeouts -= min(c.Timeouts, earlier.Timeouts)
+	c.Broken -= min(c.Broken, earlier.Broken)
+	c.Abandoned -= min(c.Abandoned, earlier.Abandoned)
+	c.LeftEarly -= min(c.LeftEarly, earlier.LeftEarly)
+	c.Doubtful -= min(c.Doubtful, earlier.Doubtful)
+	c.Served -= min(c.Served, earlier.Served)
+	return c
+}
+
 // ErrorCount counts the errors of one kind, for the daemon's log.
 type ErrorCount struct {
 	App     string `json:"app"`

@@ -242,6 +242,7 @@ func (d *driver) servePeers() {
 	deps.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
 	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
 	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
+	deps.Handle(countsPath, base.Peer, jsonHandler(d.localCounts))
 	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
 	deps.Handle(pagePath, base.Peer, jsonHandler(d.oldPages.askLocal))
 	deps.Handle(oldPagePath, base.Peer, jsonHandler(d.oldPages.lookUp))

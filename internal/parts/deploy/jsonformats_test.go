@@ -24,6 +24,8 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[beginResponse](t, "verdict")
 	formattest.Check[startRequest](t, "start-request")
 	formattest.Check[startResponse](t, "start-response")
+	formattest.Check[countsQuery](t, "counts-query")
+	formattest.Check[countsResponse](t, "counts-response")
 	formattest.Check[outputRequest](t, "output-request")
 	formattest.Check[outputResponse](t, "output-response")
 	formattest.Check[outputCursor](t, "output-cursor")

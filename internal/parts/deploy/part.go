@@ -156,6 +156,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.resumeOffers()
 	p.announceResults()
 	p.spawn(p.followCluster)
+	p.spawn(p.followSoaks)
 	p.spawn(p.runRetries)
 	select {
 	case <-ctx.Done():

@@ -28,6 +28,7 @@ const (
 	contentPath   = "/cluster/rollout/content"
 	deltaPath     = "/cluster/rollout/delta"
 	presencePath  = "/cluster/rollout/presence"
+	countsPath    = "/cluster/rollout/counts"
 	packedPath    = "/cluster/rollout/packed"
 	keptPath      = "/cluster/rollout/kept"
 	startPath     = "/cluster/rollout/start"

@@ -65,6 +65,12 @@ func (s rolloutRequests) countRequests(ctx context.Context, program process.Name
 			sum.Add(c)
 		}
 	}
+	tally := newRequestTally(program, sum, isStale)
+	tally.Paths = strings.Join(s.driver.deps.Traffic.LocalPaths(program, s.rollout.To.Number), "; ")
+	return tally
+}
+
+func newRequestTally(program process.Namespec, sum route.ReplicaCounts, isStale bool) rollout.RequestTally {
 	return rollout.RequestTally{
 		Program:    program,
 		Ended:      sum.Requests,
@@ -78,7 +84,6 @@ func (s rolloutRequests) countRequests(ctx context.Context, program process.Name
 		Open:       sum.Open,
 		OldestOpen: sum.OldestOpen,
 		IsStale:    isStale,
-		Paths:      strings.Join(s.driver.deps.Traffic.LocalPaths(program, s.rollout.To.Number), "; "),
 	}
 }
 

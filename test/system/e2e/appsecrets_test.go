@@ -19,6 +19,7 @@ const shopWithKey = `[app:shop]
 path=@DIR@/shop
 user=%d
 environment=KEY=configured
+soak=1
 [program:web]
 command=sh -c "printenv KEY >@DIR@/program.out; exec cat"
 pre_start=sh -c "printenv KEY >@DIR@/hook.out"

@@ -6,6 +6,7 @@ nodes=2
 for v in v1 v2 v3; do
 	app $v <<-X
 		[app:shop]
+		soak=1
 		prepare_once=./bin/migrate
 		[program:web]
 		command=./bin/start

@@ -6,6 +6,7 @@
 nodes=3
 for v in v1 v2; do app $v <<X
 [app:shop]
+soak=1
 prepare_once=sh -c 'printenv DB_PASSWORD >$d/flags/migrated'
 [program:web]
 command=./bin/web say=$v

@@ -5,7 +5,7 @@
 # weight: 5
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
-nodes=1
+nodes=1 own=soak=1
 for v in v1 v2; do
 	version $v '' max_per_node=1 ready_timeout=10 'ready_check=http://127.0.0.1:%(port)d/health'
 	mv "$d/$v/bin/web" "$d/$v/bin/server"

@@ -1,0 +1,91 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Secrets are never rolled back, because that could revive a revoked key. After a halt, the old replicas serve, but
+// each further start gets the secrets that have failed. A settings.Halt records that until the program has worked.
+
+// secretsProofTime is how long a program must run well outside a soak to show that its secrets work.
+const secretsProofTime = time.Minute
+
+// storeHalts stores a halt for each program that has failed with changed secrets. It runs when the restart ends.
+func (r *replicaRestart) storeHalts() {
+	if r.control.hasSucceeded {
+		return
+	}
+	var records []settings.Record
+	for _, t := range r.trials {
+		if r.scheduler.layoutOf(t.program) != nil && !t.hasPassed && (t.failure != "" || r.hasBadChild(t.program)) {
+			records = append(records, t.Record(t.program.Group, t.program.Process))
+		}
+	}
+	r.scheduler.settings.write(r.control.by, records)
+}
+
+// hasBadChild reports whether the spare or a replaced replica of a program has failed.
+func (r *replicaRestart) hasBadChild(program process.Namespec) bool {
+	for _, t := range r.targets {
+		if t.layout == nil || t.layout.name != program || t.isOld {
+			continue
+		}
+		isSick := t.view.IsUnhealthy() || t.view.CheckFailure != "" || t.hasFailedGate()
+		if isSick || t.hasCrashed || t.hasFailedStart && !t.view.runsWell() {
+			return true
+		}
+	}
+	return r.spares.stages[program] == spareFailed
+}
+
+func (s *replicaScheduler) removeHalt(program process.Namespec) {
+	if stored, exists := s.settings.current.Get(settings.HaltKey(program.Group, program.Process)); exists {
+		s.settings.amend(removalOf(stored))
+	}
+}
+
+// reviewHalt lets the Master remove the halt of a program that has since passed a deploy, or has run well for
+// secretsProofTime. The program's view must be current.
+func (s *replicaScheduler) reviewHalt(l *layout) {
+	current := s.settings.current
+	halt, exists := current.Halt(l.name.Group, l.name.Process)
+	if !exists || s.master != s.self || l.plan != nil {
+		l.worksSince = noDeadline
+		return
+	}
+	stored, _ := current.Get(settings.HaltKey(l.name.Group, l.name.Process))
+	works, isReplaced := l.view.assessAfterHalt(halt, stored.Clock)
+	if !works || halt.FailsVisitors && !isReplaced { // The process that has failed its visitors looks healthy.
+		l.worksSince = noDeadline
+		return
+	}
+	now := s.core.currentTime()
+	l.worksSince = earliest(l.worksSince, now)
+	deployed, _ := current.Get(settings.Key{Application: l.name.Group, Kind: settings.Deployed})
+	hasPassedDeploy := isReplaced && deployed.Clock > stored.Clock
+	if end := l.worksSince.Add(secretsProofTime); end.After(now) && !hasPassedDeploy {
+		s.wake(l.program, end)
+		return
+	}
+	s.removeHalt(l.name)
+}
+
+// assessAfterHalt reports whether all placed replicas run well, at least one of them with the secrets of the halt, and
+// whether all of them have started since the clock haltedAt.
+func (p *ProgramView) assessAfterHalt(halt settings.Halt, haltedAt int64) (works, isReplaced bool) {
+	isReplaced = true
+	for _, r := range p.RegularReplicas() {
+		if r.IsStopped || r.Info == nil {
+			continue
+		}
+		if !r.runsWell() {
+			return false, false
+		}
+		works = works || r.hasSecretsOf(halt.To)
+		isReplaced = isReplaced && int64(r.Info.Start*1e6) > haltedAt
+	}
+	return works, isReplaced
+}
