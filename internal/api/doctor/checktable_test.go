@@ -90,7 +90,8 @@ var checkTable = []struct {
 	{Title: "Apps", Rows: []checkDescription{
 		{
 			Check: Degraded,
-			Meaning: "A program has lacked replicas for 30 s. A warning comes earlier if a replica fails to start or " +
+			Meaning: "A program has lacked replicas for 30 s, outside a roll-out or a restart that makes progress. " +
+				"A warning comes earlier if a replica fails to start or " +
 				"the cluster cannot repair it.",
 			Remedy: "`apps APP` shows why each replica is down.",
 		},
@@ -111,7 +112,8 @@ var checkTable = []struct {
 			Check: Replicas,
 			Meaning: "Replicas are at risk: the nodes' files differ, a node cannot store counts and stops, ports " +
 				"overlap, `nodes` matches no node, a single replica could move away from its data, all replicas " +
-				"share one host, a replica has missed a version, a secret or a restart, a surplus copy still serves, " +
+				"share one host, a replica has missed a version, a secret or a restart, a restart has halted with " +
+				"[changed secrets](replicas.md#changed-secrets), a surplus copy still serves, " +
 				"or the cluster has logins but no secret.",
 			Remedy: "Correct the option or the node that the problem names. `rebalance APP` spreads replicas.",
 		},

@@ -14,7 +14,7 @@ await "the workers do not run" runs worker 2
 
 must 0 sv 1 secret set shop QUEUE_PASSWORD <<<mistyped
 ends_with 1 'not restarted' sv 1 restart --rolling shop
-now "the restart has left no worker that works" runs worker 1
+[ -n "$(live worker)" ] || wrong "the restart has left no worker that works"
 await "doctor does not name the secret" names_secret
 
 must 0 sv 1 secret set shop QUEUE_PASSWORD <<<right-two
