@@ -396,10 +396,16 @@ func describeWaitingApps(v *cluster.View, nick string) (warnings []string) {
 	for _, app := range v.AppsWithDataMarks() {
 		if v.DataPlacement(app).Node == nick && len(v.ProgramsOf(app)) > 0 {
 			warnings = append(warnings, fmt.Sprintf("%s still waits for its data on %s, and runs nowhere: "+
-				"continue with supervisorctl data restore %[1]s", app, nick))
+				"bring that node back. %s", app, nick, ops.AdviseLastResort(app)))
 		}
 	}
 	return warnings
+}
+
+// warnOfLogins returns the warning for the clients of a removed node. A login string has a fixed list of nodes.
+func warnOfLogins(nick string) string {
+	return "logins that know only " + nick + ", as in CI or a backup job, no longer reach the cluster: " +
+		"renew each with supervisorctl token revoke NAME, then token create NAME --login"
 }
 
 // removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
@@ -423,6 +429,7 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 			return failedChange(t, err)
 		}
 		warnings := append(o.membership.RemovalWarnings(n.Nick, wasHolder), describeWaitingApps(view, n.Nick)...)
+		warnings = append(warnings, warnOfLogins(n.Nick))
 		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
 	}
 	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
@@ -460,6 +467,9 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	change.State = nodeRemoved
 	if len(remote.Warnings) == 0 {
 		change.Warnings = append(change.Warnings, o.membership.RemovalWarnings(n.Nick, wasHolder)...)
+	}
+	if warning := warnOfLogins(n.Nick); !slices.Contains(remote.Warnings, warning) {
+		change.Warnings = append(change.Warnings, warning)
 	}
 	if listed && (n != view.Self || len(o.configured) > 1) {
 		change.Note = removeFromListHint

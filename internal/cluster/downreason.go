@@ -60,6 +60,24 @@ func (a DownReason) String() string {
 	return downTexts[a.Kind] + callerSuffix(a.By)
 }
 
+// Brief is like String for a node that is known to be absent, but leaves out the caller and the details.
+func (a DownReason) Brief() string {
+	if a.Kind == Present {
+		return "is unreachable"
+	}
+	return downTexts[a.Kind]
+}
+
+// DownReasonOf returns why the node with a nick is down. It returns the zero value for an unknown node.
+func (v *View) DownReasonOf(nick string) DownReason {
+	for _, n := range v.Instances {
+		if n.Nick == nick && n.NickOwner == "" {
+			return n.DownReason
+		}
+	}
+	return DownReason{}
+}
+
 // downLabels holds shorter wordings for some entries of downTexts.
 var downLabels = map[DownKind]string{WasShutDown: "shut down", WasRevoked: "revoked"}
 

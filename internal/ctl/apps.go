@@ -10,6 +10,7 @@ import (
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -75,6 +76,9 @@ func (c *control) printApp(app ops.App, details map[string]operation.Program) {
 		c.printTraffic(program)
 		var rows [][]string
 		for _, r := range program.Replicas {
+			if program.NextRun != 0 && r.State == process.Stopped.String() {
+				r.Reason = cmp.Or(r.Reason, "it waits for its next scheduled run")
+			}
 			rows = append(rows, replicaCells(r, app.Version))
 		}
 		c.printColumns(rows)

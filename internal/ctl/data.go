@@ -248,7 +248,10 @@ func (c *control) confirmRestore(ctx context.Context, in *invocation, source str
 		replacement = "that copy"
 		c.notef("%s: using the %s", app, console.Sanitize(data.Copies[i].String()))
 	}
-	if data.State == ops.DataLost && data.Size < 0 { // A node that reports a size is not cut off.
+	if data.Absence != "" {
+		c.notef("warning: %s %s. If you can bring it back instead, %s keeps all its writes",
+			console.Sanitize(data.Node), console.Sanitize(data.Absence), app)
+	} else if data.State == ops.DataLost && data.Size < 0 { // A node that reports a size is not cut off.
 		c.notef("warning: %s is lost. If it is merely cut off, it keeps serving %s, "+
 			"and those writes are set aside when it returns", console.Sanitize(data.Node), app)
 	}

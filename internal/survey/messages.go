@@ -80,7 +80,8 @@ func (s Survey) advise(c Command, a Action, f Finding) string {
 	case f.Place == BehindLink:
 		remedy = "move the data into the folder shared, or mount its volume there"
 	default:
-		remedy = "deploy with a shared folder, stop the app, move the data there and make the app use it"
+		remedy = "add a folder to the option shared, such as shared=data/, and deploy. Then stop the app, " +
+			"move these files into that folder, and set the new path in the app's own settings"
 	}
 	if c == Drain || c == Relocate {
 		remedy += "; then " + move

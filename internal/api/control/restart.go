@@ -330,7 +330,7 @@ func describeTurns(before, now []Replica, explainStart func(Replica) string) str
 		isSibling := func(other Replica) bool { return other.Program.Namespec() == r.Program.Namespec() }
 		return r.IsSpare && slices.ContainsFunc(before, isSibling)
 	}
-	count, obstacle := 0, "the others wait for max_unavailable or an update lock"
+	count, obstacle := 0, ""
 	for _, r := range now {
 		switch pid, isSelected := oldPIDs[r.Label()]; {
 		case !isSelected && !isOwnSpare(r):
@@ -349,6 +349,13 @@ func describeTurns(before, now []Replica, explainStart func(Replica) string) str
 	}
 	if awaited.State == process.Starting.String() {
 		obstacle = cmp.Or(explainStart(awaited), obstacle)
+	}
+	switch {
+	case obstacle != "":
+	case count < len(before):
+		obstacle = "the next one waits until enough replicas serve (max_unavailable) and no update lock is held"
+	default:
+		obstacle = "waiting for the restart to finish"
 	}
 	return fmt.Sprintf("%d of %d replicas have restarted; %s", count, len(before), obstacle)
 }

@@ -27,7 +27,8 @@ type Problem struct {
 	Impact string `json:"impact,omitempty" xmlrpc:"impact,omitempty"`
 	// Evidence has a few short lines, such as the exit status and the last output. Secrets are masked.
 	Evidence []string `json:"evidence,omitempty" xmlrpc:"evidence,omitempty"`
-	// Command is the next command to run, ready to paste.
+	// Command is the next command to run, ready to paste. It must be safe to run without reading further: a command
+	// that discards data, removes a node or overrides a check belongs in Hint, with its condition and its cost.
 	Command string `json:"command,omitempty" xmlrpc:"command,omitempty"`
 	// Since is the time at which the problem began. If a check leaves it zero, the list sets the first sighting.
 	Since time.Time `json:"since,omitzero" xmlrpc:"-"`
@@ -116,6 +117,9 @@ func (p Problem) Equal(other Problem) bool { return reflect.DeepEqual(p, other) 
 
 // WhyCommand returns the Command of a problem that has no better remedy than to ask for an explanation.
 func WhyCommand(name string) string { return "supervisorctl why " + name }
+
+// DataCommand returns the command that shows where an app's data is, and which copies and snapshots exist.
+func DataCommand(app string) string { return "supervisorctl data " + app }
 
 // A Change is an action of a user that may have caused a Problem.
 type Change struct {

@@ -48,6 +48,7 @@ func FoundBy(nick string, problems []Problem) []Problem {
 // consequences of a problem become part of it.
 func Merge(self string, found []Problem) []Problem {
 	found = slices.Clone(found)
+	replaceLegacyCommands(found)
 	if slices.ContainsFunc(found, func(p Problem) bool { return p.Node == self && p.Instance == removedInstance }) {
 		found = slices.DeleteFunc(found, Problem.needsCluster)
 	}

@@ -172,7 +172,7 @@ func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Pro
 		p.Hint = "start supervisord there, and " + p.Hint
 	}
 	if !isAlive && self.Modes.Discovery {
-		p.Hint += "; if it is gone for good, run supervisorctl remove-node " + i.Nick
+		p.Hint += "; if it is gone for good, run supervisorctl remove-node " + i.Nick + " to end its membership"
 	}
 	if !isAlive && err != nil && i.DownReason.Kind == cluster.WasLost {
 		p.Check = Lost

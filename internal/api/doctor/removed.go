@@ -31,7 +31,8 @@ func RemovedNodeRuns(nick string) Problem {
 		Name:     nick,
 		Check:    Identity,
 		Problem:  nick + " was removed from the cluster, but still takes part in it",
-		Hint:     "keep it with supervisorctl undrain " + nick + ", or repeat supervisorctl remove-node " + nick,
-		Shared:   true,
+		Hint: "keep it with supervisorctl undrain " + nick +
+			"; if it should leave the cluster for good, repeat supervisorctl remove-node " + nick,
+		Shared: true,
 	}
 }

@@ -1,6 +1,9 @@
 package ops
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // DataPath, the name of an app, and "/save", "/move" or "/restore" form the URL path of a request about its data.
 const DataPath = "/ops/data/"
@@ -32,6 +35,13 @@ const (
 	DataLost = "lost"
 )
 
+// AdviseLastResort returns a sentence with the condition and the cost of a restore. It follows the advice to bring an
+// app's data back.
+func AdviseLastResort(app string) string {
+	return "Only if that is impossible, run supervisorctl data restore " + app +
+		", which loses all writes since the copy or archive that it uses"
+}
+
 // Data describes the data of an app on one node.
 type Data struct {
 	App string `json:"app" xmlrpc:"app"`
@@ -39,6 +49,8 @@ type Data struct {
 	Node       string `json:"node" xmlrpc:"node"`
 	State      string `json:"state" xmlrpc:"state"`
 	Generation int64  `json:"generation" xmlrpc:"generation"`
+	// Absence says why the data node is down, such as "was shut down". It is "" unless a user has caused that.
+	Absence string `json:"absence,omitempty" xmlrpc:"absence,omitempty"`
 	// Size is in bytes. It is -1 if it is unknown.
 	Size int64 `json:"size" xmlrpc:"size"`
 	// CopyEvery is the option copy_every in seconds, or 0.
@@ -62,7 +74,7 @@ func (d Data) Summary() string {
 	case DataFree:
 		line += " (not sticky)"
 	case DataMoving, DataLost:
-		line += " (" + d.State + ")"
+		line += " (" + cmp.Or(d.Absence, d.State) + ")"
 	}
 	if d.Size < 0 {
 		line += ", size unknown"

@@ -82,7 +82,7 @@ func describeNote(note progress.Note) string {
 			parts = append(parts, action.String())
 		}
 	}
-	return cmp.Or(strings.Join(parts, "; "), note.DisplayText())
+	return cmp.Or(note.Display, strings.Join(parts, "; "), note.Text)
 }
 
 func (v *View) updateRows(p Progress) {

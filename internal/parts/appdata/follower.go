@@ -37,12 +37,12 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 	}
 	watchesCopies := f.reviewCopies(ctx)
 	isLost := p.State == sticky.Lost
-	var hint, command string
+	var hint string
 	if isLost {
-		hint, command = adviseOnLoss(f.app, listCopies(f.peers.survey(ctx, f.app, quickSurvey)))
+		hint = adviseOnLoss(f.app, listCopies(f.peers.survey(ctx, f.app, quickSurvey)))
 	}
 	f.note(func(found *findings) {
-		found.dutyErr, found.asides, found.lostHint, found.lostCommand = err, asides, hint, command
+		found.dutyErr, found.asides, found.lostHint = err, asides, hint
 	})
 	switch {
 	case err == nil && !r.Mark.Live.IsZero() && f.rollouts.IsRollingOut(f.app):

@@ -53,7 +53,7 @@ type findings struct {
 	// missing has a sentence for each database that the last copy lacks.
 	missing []string
 	// lostHint says how to replace a lost data node. It is "" until the other nodes have been asked for their copies.
-	lostHint, lostCommand string
+	lostHint string
 	// asides has the data that was set aside with writes of its own, and still exists.
 	asides []datadir.Aside
 	// copiesAhead has the copies on this node that are kept because the data node has returned with older data.
@@ -138,8 +138,9 @@ func (k *keeper) checkShrinkage() error {
 }
 
 func (k *keeper) adviseOnShrinkage() string {
-	return fmt.Sprintf("return to that copy with supervisorctl data restore %s, or accept the data as it is with "+
-		"supervisorctl data move %[1]s %s", k.app, k.NodeName)
+	return fmt.Sprintf("if that was an accident, return to that copy with supervisorctl data restore %s, and lose the "+
+		"writes since then. Otherwise accept the data as it is with supervisorctl data move %[1]s %s, "+
+		"which lets new copies replace that one", k.app, k.NodeName)
 }
 
 // beginChange takes the turn for a move or a restore. From then on, roll-outs of the app are refused.

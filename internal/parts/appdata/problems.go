@@ -67,11 +67,18 @@ func diskProblems(app string, f findings) (found []doctor.Problem) {
 func aheadProblems(k *keeper) (found []doctor.Problem) {
 	for _, c := range k.found().copiesAhead {
 		path := k.dir.CopyPath(c.Number)
+		severity := doctor.Error
+		if k.bestClaim().Generation > c.Claim.Generation { // The user has chosen the data by a restore or a move.
+			severity = doctor.Warning
+		}
 		found = append(found, doctor.Problem{
-			Severity: doctor.Warning,
+			Severity: severity,
 			Problem:  k.describeCopyAhead(c),
-			Hint: fmt.Sprintf("take from that copy what you need, or run %s to return to it; then delete the folder %s on %s",
+			Hint: fmt.Sprintf("take from that copy what you need. If the app can lose its writes since the node returned, "+
+				"run %s instead. When you no longer need the copy, delete the folder %s on %s",
 				k.restoreCommand(filepath.Base(path)), path, k.NodeName),
+			Command:  doctor.DataCommand(k.app),
+			Urgent:   severity == doctor.Error,
 			Instance: "newer copy " + path,
 		})
 	}
@@ -112,7 +119,7 @@ func placementProblems(v *cluster.View, app string, f findings) (found []doctor.
 // local node has observed the loss. A node that has just started or joined has not contacted its peers yet, so it first
 // reports a warning, unless the Master cannot reach the data node either.
 func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
-	what, remedy := "is lost", "bring "+nick+" back with its data"
+	what, remedy := v.DownReasonOf(nick).Brief(), "bring "+nick+" back with its data"
 	_, isReachable := v.DataMarks(app)[nick]
 	if isReachable {
 		what, remedy = "has lost the data or its mark", "put back the files that supervisorctl data "+app+" names"
@@ -138,8 +145,8 @@ func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 		Severity: doctor.Error,
 		Problem:  fmt.Sprintf("%s waits for its data node %s, which %s", app, nick, what),
 		Impact:   "the app runs nowhere, and its visitors get 503",
-		Hint:     remedy + ", or " + f.lostHint,
-		Command:  f.lostCommand,
+		Hint:     remedy + ". Only if that is impossible, " + f.lostHint,
+		Command:  doctor.DataCommand(app),
 		Instance: "lost",
 		Urgent:   isReachable || isSeen,
 		Shared:   true,
@@ -152,14 +159,14 @@ func isBehindCutLink(v *cluster.View, nick string) bool {
 }
 
 // adviseOnLoss says how to continue without the data node.
-func adviseOnLoss(app string, copies []keptCopy) (hint, command string) {
-	command = "supervisorctl data restore " + app
+func adviseOnLoss(app string, copies []keptCopy) string {
+	restore := "supervisorctl data restore " + app
 	if len(copies) == 0 {
-		return "restore an archive with " + command + " FILE, because no running node has a copy; " +
-			"--empty instead of FILE starts without data", ""
+		return "restore an archive with " + restore + " FILE, because no running node has a copy. " +
+			"The app then loses all writes since that archive; --empty instead of FILE starts without data"
 	}
-	return fmt.Sprintf("continue with the copy on %s, which is %v old: %s",
-		copies[0].Node, copies[0].Age.Round(time.Second), command), command
+	return fmt.Sprintf("continue with the copy on %s, which is %v old, and lose all writes since then: %s",
+		copies[0].Node, copies[0].Age.Round(time.Second), restore)
 }
 
 func copyProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {

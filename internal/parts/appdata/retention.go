@@ -56,9 +56,11 @@ func rateSnapshots(all []datadir.Snapshot, keep int, now time.Time) []worth {
 }
 
 // hasSameFailure reports whether others have a failed snapshot for the command of s before they have a successful one.
+// A restore or a successful migration begins a new row of failures, whose first snapshot a deploy advises.
 func hasSameFailure(s datadir.Snapshot, others iter.Seq2[int, datadir.Snapshot]) bool {
 	for _, other := range others {
-		if other.HasSucceeded || other.PrecedesMigration == s.PrecedesMigration && !other.WasHarmless {
+		isSameRow := other.IsUnfinished == s.IsUnfinished && other.Generation == s.Generation
+		if other.HasSucceeded || isSameRow && other.PrecedesMigration == s.PrecedesMigration && !other.WasHarmless {
 			return !other.HasSucceeded
 		}
 	}

@@ -8,23 +8,21 @@ import (
 	"maps"
 	"os"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/snapshot"
-	"github.com/supvisors/supvisors/internal/transit"
 )
 
-// This file takes the snapshots before the commands of a deploy, and says how to return to them.
+// This file takes the snapshots before the commands of a deploy, and records how those commands have ended.
 
 // slowSnapshot is the time after which a deploy shows the progress of a snapshot, and the time between two such lines.
 const slowSnapshot = 3 * time.Second
@@ -167,9 +165,75 @@ func (p *Part) SettleSnapshots(r *rollout.Rollout) {
 	if k == nil {
 		return
 	}
-	for _, s := range k.snapshotsOf(r.ID.StartedAt) {
-		s.HasSucceeded = true
-		_ = k.dir.UpdateSnapshot(s) // After an error, the snapshot stays as that of a failed deploy.
+	k.updateSnapshots(func(s *datadir.Snapshot) {
+		switch {
+		case !r.ReusesVersion:
+			s.HasSucceeded = s.HasSucceeded || s.Deploy == r.ID.StartedAt
+			s.IsUnfinished = false
+		case s.Version == r.To.Number:
+			s.UndoneBy = 0
+		case s.Version > r.To.Number && s.HasSucceeded:
+			s.UndoneBy = cmp.Or(s.UndoneBy, r.ID.StartedAt)
+		}
+	})
+}
+
+// WatchMigration calls migrate, which runs prepare_once, and returns its error. The snapshot is marked beforehand, so
+// that a migration that a power cut interrupts counts as failed.
+func (p *Part) WatchMigration(ctx context.Context, r *rollout.Rollout, migrate func() error) error {
+	k := p.findKeeper(r.Subject.Name())
+	if k == nil {
+		return migrate()
+	}
+	k.updateSnapshots(func(s *datadir.Snapshot) {
+		s.IsUnfinished = s.IsUnfinished || s.PrecedesMigrationOf(r.ID.StartedAt)
+	})
+	if err := migrate(); err != nil {
+		k.markIfHarmless(ctx, r.ID.StartedAt) // A later comparison would blame more of the visitors' writes on it.
+		return err
+	}
+	k.updateSnapshots(func(s *datadir.Snapshot) { s.IsUnfinished = false })
+	return nil
+}
+
+// markIfHarmless records whether the data still equals the snapshot from before the migration of a failed deploy.
+func (k *keeper) markIfHarmless(ctx context.Context, deploy int64) {
+	k.updateSnapshots(func(s *datadir.Snapshot) {
+		if s.PrecedesMigrationOf(deploy) && !s.WasHarmless {
+			s.WasHarmless = !k.hasChangedSince(ctx, *s)
+		}
+	})
+}
+
+// hasChangedSince reports whether the live data differs from a snapshot. It returns true if that is unknown.
+func (k *keeper) hasChangedSince(ctx context.Context, s datadir.Snapshot) bool {
+	app, isHere := k.Supervisor.Loaded().App(k.app)
+	kept, err := snapshot.OpenCopy(k.dir.SnapshotPath(s))
+	if err != nil {
+		return true
+	}
+	defer kept.Close()
+	if !isHere {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, quickSurvey)
+	defer cancel()
+	isEqual, _ := kept.Equals(ctx, k.source(app, ""))
+	return !isEqual
+}
+
+// updateSnapshots calls update for the description of each snapshot, and stores those that it has changed. An error
+// affects only the retention and the advice, so it does not fail a deploy.
+func (k *keeper) updateSnapshots(update func(*datadir.Snapshot)) {
+	for _, stored := range k.dir.Snapshots() {
+		s := stored
+		update(&s)
+		if reflect.DeepEqual(s, stored) {
+			continue
+		}
+		if err := k.dir.UpdateSnapshot(s); err != nil {
+			k.Env.Log.Warn("cannot update the description of a snapshot", "app", k.app, "error", err)
+		}
 	}
 }
 
@@ -200,7 +264,8 @@ func (k *keeper) describeEmptied(s datadir.Snapshot, app config.App) string {
 	if len(emptied) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the command has emptied %s. %s", strings.Join(emptied, ", "), k.adviseRestore(s))
+	advice := k.adviseRestore(s, "the app needs those files")
+	return fmt.Sprintf("the command has emptied %s. %s", strings.Join(emptied, ", "), advice)
 }
 
 // findEmptied ignores the hidden files in a folder, because "rm -r *" leaves them.
@@ -227,114 +292,4 @@ func (k *keeper) findEmptied(s datadir.Snapshot, items []string) []string {
 	})
 	maps.DeleteFunc(hasSurvivor, func(_ string, survives bool) bool { return survives })
 	return slices.Sorted(maps.Keys(hasSurvivor))
-}
-
-// adviseRestore returns sentences that end with the command that restores a snapshot.
-func (k *keeper) adviseRestore(s datadir.Snapshot) string {
-	return "A snapshot has the app's files from " + describeMoment(s) + ", but no data of a separate database server. " +
-		"Later writes are set aside if you restore it: " + k.restoreCommand(s.Folder())
-}
-
-// An endedRollout describes a failed deploy or a finished rollback to the data node.
-type endedRollout struct {
-	Deploy     int64 `json:"deploy"`
-	To         int   `json:"to"`
-	IsRollback bool  `json:"rollback,omitempty"`
-	// WasCutShort is true if the failure is not the data node's, whose last output the user may thus have missed.
-	WasCutShort bool `json:"cut_short,omitempty"`
-	// HasMigrated is true if prepare_once is known to have begun.
-	HasMigrated bool `json:"migrated,omitempty"`
-}
-
-// AdviseOnMigration returns a note if a roll-out has ended without undoing a migration for which a snapshot exists.
-func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []string {
-	if r.DataNode == "" || !r.Phase.Ended() || (r.Phase == rollout.Done) != r.ReusesVersion {
-		return nil
-	}
-	ctx, cancel := transit.WithTimeout(caller.With(ctx, caller.Caller{}), 2*quickSurvey)
-	defer cancel()
-	ended := endedRollout{Deploy: r.ID.StartedAt, To: r.To.Number, IsRollback: r.ReusesVersion}
-	ended.HasMigrated, ended.WasCutShort = r.Times.PrepareOnce > 0, r.FailedNode != r.DataNode
-	nodes := []string{r.DataNode}
-	if ended.IsRollback { // A move leaves the snapshots on the former data node.
-		nodes = listKeepingNodes(p.local.Scheduler.View())
-	}
-	notes := make([][]string, len(nodes))
-	var calls sync.WaitGroup
-	for i, node := range nodes {
-		calls.Go(func() {
-			// A node that is lost or older offers no snapshot.
-			answer, _ := p.local.peers.call(ctx, node, call{request: request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}})
-			notes[i] = answer.Result.Notes
-		})
-	}
-	calls.Wait()
-	return slices.Concat(notes...)
-}
-
-// isOfLiveData reports whether a snapshot was taken of the data that the app still uses, on this node or on the node to which
-// this one has moved it.
-func (k *keeper) isOfLiveData(s datadir.Snapshot) bool {
-	best := k.bestClaim()
-	return s.Generation == best.Generation || s.Generation == best.Generation-1 && best.Is(k.dir.Record().Handover)
-}
-
-// serveAdvise names the snapshot from before an emptied path, or before the first migration that stays in effect.
-func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error) {
-	ended := c.Ended
-	if taken := k.snapshotsOf(ended.Deploy); ended.WasCutShort && len(taken) > 0 {
-		app, _ := k.Supervisor.Loaded().App(k.app)
-		if text := k.describeEmptied(taken[0], app); text != "" {
-			r.Result.Notes = []string{"warning: " + text}
-			return r, nil
-		}
-	}
-	// The list begins after the last restore, and after the last deploy whose migration the version in use expects.
-	var since []datadir.Snapshot
-	for _, s := range k.dir.Snapshots() {
-		if s.Deploy == ended.Deploy && s.PrecedesMigration && !s.WasHarmless && !k.hasChangedSince(ctx, s) {
-			s.WasHarmless = true
-			_ = k.dir.UpdateSnapshot(s) // After an error, a later failure advises this snapshot.
-		}
-		switch {
-		case !k.isOfLiveData(s), s.HasSucceeded && (!ended.IsRollback || s.Version <= ended.To):
-			since = nil
-		case s.PrecedesMigration && !s.WasHarmless && (!ended.IsRollback || s.Version > ended.To):
-			since = append(since, s)
-		}
-	}
-	if len(since) == 0 {
-		return r, nil
-	}
-	first, last := since[0], since[len(since)-1]
-	switch {
-	case ended.IsRollback:
-		r.Result.Notes = []string{"the rollback does not undo prepare_once. " + k.adviseRestore(first)}
-	case ended.HasMigrated || last.Deploy == ended.Deploy:
-		r.Result.Notes = []string{"the data has changed since prepare_once began. " + k.adviseRestore(first)}
-	default:
-		return r, nil
-	}
-	if len(since) > 1 {
-		r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("%d migrations may have changed the data: if only a later one has "+
-			"done harm, choose its snapshot from supervisorctl data %s", len(since), k.app))
-	}
-	return r, nil
-}
-
-// hasChangedSince reports whether the live data differs from a snapshot. It returns true if that is unknown.
-func (k *keeper) hasChangedSince(ctx context.Context, s datadir.Snapshot) bool {
-	app, isHere := k.Supervisor.Loaded().App(k.app)
-	kept, err := snapshot.OpenCopy(k.dir.SnapshotPath(s))
-	if err != nil {
-		return true
-	}
-	defer kept.Close()
-	if !isHere {
-		return true
-	}
-	ctx, cancel := context.WithTimeout(ctx, quickSurvey)
-	defer cancel()
-	isEqual, _ := kept.Equals(ctx, k.source(app, ""))
-	return !isEqual
 }

@@ -68,8 +68,8 @@ func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error
 	warnings := slices.Clone(r.Missing)
 	if k.placement().State == sticky.Lost {
 		what := cmp.Or(k.dir.LostFolder(), k.dir.Record().Folders[datadir.Shared]+" or its mark")
-		warnings = append(warnings, fmt.Sprintf("%s runs, but the data in %s is gone: put it back, or use "+
-			"supervisorctl data restore %s, which starts without data if you add --empty", k.NodeName, what, k.app))
+		warnings = append(warnings, fmt.Sprintf("%s runs, but the data in %s is gone: put it back. %s. "+
+			"With --empty, it starts without data", k.NodeName, what, ops.AdviseLastResort(k.app)))
 	} else if err := k.checkShrinkage(); err != nil {
 		warnings = append(warnings, err.Error())
 	} else if app.CopyEvery > 0 && !hasOtherMembers(k.Scheduler.View()) {
@@ -139,6 +139,9 @@ func (p *Part) describe(ctx context.Context, app string, timeout time.Duration) 
 	d := ops.Data{App: app, Node: at.Node, State: stateNames[at.State], Generation: at.Generation, Size: -1}
 	if at.IsZero() {
 		return d
+	}
+	if down := p.local.Scheduler.View().DownReasonOf(at.Node); at.State == sticky.Lost && down.IsPlanned() {
+		d.Absence = down.Brief()
 	}
 	nodes := p.local.peers.survey(ctx, app, timeout)
 	d.ExportState, d.ExportAge = nodes[at.Node].Export.describe()
@@ -234,8 +237,8 @@ func listEligible(v *cluster.View, app string) []string {
 func findDataNode(v *cluster.View, app string) (string, error) {
 	switch nodes := listDataNodes(v, app); {
 	case v.DataPlacement(app).State == sticky.Lost:
-		return "", fmt.Errorf("the data of %s on %s is lost or unreachable: bring it back, or use "+
-			"supervisorctl data restore %[1]s", app, nodes[0])
+		return "", fmt.Errorf("the data of %s on %s is missing or unreachable: bring it back. %s",
+			app, nodes[0], ops.AdviseLastResort(app))
 	case len(nodes) == 0:
 		return "", fmt.Errorf("%s runs on no node: name one with --nodes", app)
 	case len(nodes) > 1:

@@ -58,7 +58,7 @@ func (d *decisions) recordOrder(o cluster.Order) {
 	if verb == "" {
 		return
 	}
-	text := fmt.Sprintf("%s is to be %s %s, for the %s", o.Namespec, verb, d.nick(o.To), o.Cause)
+	text := fmt.Sprintf("%s is to be %s %s, %s", o.Namespec, verb, d.nick(o.To), explainOrder(o))
 	if o.Action == cluster.StartProcess {
 		text += ", strategy " + o.Strategy.String()
 	}
@@ -67,6 +67,18 @@ func (d *decisions) recordOrder(o cluster.Order) {
 		by.API = caller.Repair
 	}
 	d.enqueue(actionlog.CausedBy(by, history.Record{Name: o.Namespec.String(), Text: text}))
+}
+
+// explainOrder returns the reason for an order as a clause. The cause ByScale covers more than the command scale, for
+// example the stop of an app for a restore.
+func explainOrder(o cluster.Order) string {
+	switch {
+	case o.Cause.Kind != cluster.ByScale:
+		return "for the " + o.Cause.String()
+	case o.Action == cluster.StartReplica:
+		return "because the program needs this replica"
+	}
+	return "because this replica should not run there now"
 }
 
 // recordForced records that the cluster forced the state of a process, because it could not start or stop it.

@@ -174,15 +174,18 @@ func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
 	if err := a.scheduler.View().CheckDataNode(app.Name); err != nil {
 		return fmt.Errorf("%s: %w", migrationOption, err)
 	}
-	if app.PrepareOnce != "" && t.Rollout.DataNode != "" {
-		a.takeSnapshot(ctx, app, t)
-		if now := rolloutFor(a.rollouts.snapshot().Rollouts, t.Rollout.Subject); now.Phase == rollout.RollingBack {
-			return errors.New("the deploy has ended before prepare_once began")
-		}
-		defer a.warnOfEmptied(ctx, app, t)
+	run := func() error {
+		return a.commands.runMigration(ctx, a.newCommand(app.Release, &app, migrationOption, app.PrepareOnce), t)
 	}
-	command := a.newCommand(app.Release, &app, migrationOption, app.PrepareOnce)
-	return a.commands.runMigration(ctx, command, t)
+	if app.PrepareOnce == "" || t.Rollout.DataNode == "" {
+		return run()
+	}
+	a.takeSnapshot(ctx, app, t)
+	if now := rolloutFor(a.rollouts.snapshot().Rollouts, t.Rollout.Subject); now.Phase == rollout.RollingBack {
+		return errors.New("the deploy has ended before prepare_once began")
+	}
+	defer a.warnOfEmptied(ctx, app, t)
+	return a.data.WatchMigration(ctx, &t.Rollout, run)
 }
 
 func (a *apps) runAfter(ctx context.Context, t rollout.Task) error {

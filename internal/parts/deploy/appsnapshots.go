@@ -18,9 +18,11 @@ type SnapshotKeeper interface {
 	TakeSnapshot(ctx context.Context, next config.App, t rollout.Task, collectSaves func() error, report func(line string))
 	// WarnOfEmptied returns a warning if a shared item has lost all its files since the roll-out's last snapshot, or "".
 	WarnOfEmptied(ctx context.Context, r *rollout.Rollout, app config.App) string
+	// WatchMigration calls migrate, records in the snapshots whether that has succeeded, and returns its error.
+	WatchMigration(ctx context.Context, r *rollout.Rollout, migrate func() error) error
 	// SettleSnapshots records that a roll-out has succeeded.
 	SettleSnapshots(r *rollout.Rollout)
-	// AdviseOnMigration returns notes if a roll-out has ended without undoing a migration for which a snapshot exists.
+	// AdviseOnMigration returns the notes about snapshots with which a failed deploy or a finished rollback ends.
 	AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []string
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
@@ -126,7 +127,7 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 		}
 		t.DataNode, t.DataGeneration = node, p.Generation+1
 	}
-	return t.checkDataNode(p)
+	return t.checkDataNode(v, p)
 }
 
 // canRestore reports whether data restore would find a node with the version in use. Only then may a deploy demand it.
@@ -140,8 +141,8 @@ func (t *draftOrder) canRestore(v *cluster.View) bool {
 // app's code. The commands that would use the data do not run.
 func (t *draftOrder) planWaitForData(lost string) {
 	t.awaitsData, t.AfterNodes = true, nil
-	t.warnings.add(lost, fmt.Sprintf("the data of %s on this node is lost or unreachable, so the app will not start yet: "+
-		"bring the data back, or run supervisorctl data restore %[1]s", t.Subject.Name()))
+	t.warnings.add(lost, fmt.Sprintf("the data of %s on this node is missing or unreachable, so the app will not start yet: "+
+		"bring the data back. %s", t.Subject.Name(), ops.AdviseLastResort(t.Subject.Name())))
 	const skipped = " does not run without the data: deploy again once the data is back"
 	for _, node := range t.Nodes {
 		s := t.preflights[node]
@@ -212,25 +213,24 @@ func findServiceNodes(programs []*cluster.ProgramView) (nodes []string) {
 }
 
 // checkDataNode returns a fault unless the data node can take the version.
-func (t *draftOrder) checkDataNode(p sticky.Placement) error {
+func (t *draftOrder) checkDataNode(v *cluster.View, p sticky.Placement) error {
 	name, node := t.Subject.Name(), t.DataNode
-	refuse := func(reason, remedy, command string) error {
-		return failedFault("the data of %s is on %s, %s: %s, or run supervisorctl data %s",
-			name, node, reason, remedy, command)
+	refuse := func(reason, remedy string) error {
+		return failedFault("the data of %s is on %s, %s: %s", name, node, reason, remedy)
 	}
-	move := "move " + name + " NODE"
+	move := "run supervisorctl data move " + name + " NODE"
 	switch s, takesPart := t.preflights[node]; {
 	case p.State == sticky.Moving:
 		return failedFault("%v", errDataBusy)
 	case slices.Contains(t.Sick, node):
 		return refuse("which cannot take the version ("+strings.Join(t.skipReasons.lines(), "; ")+")",
-			"free some space", move)
+			"free some space, or "+move)
 	case p.State == sticky.Lost && takesPart:
-		return refuse("which runs, but has lost that data", "put the data back", "restore "+name)
+		return refuse("which runs, but has lost that data", "put the data back. "+ops.AdviseLastResort(name))
 	case !takesPart:
-		return refuse("which is lost", "bring that node back", "restore "+name)
+		return refuse("which "+v.DownReasonOf(node).Brief(), "bring that node back. "+ops.AdviseLastResort(name))
 	case s.Keep == nil:
-		return refuse("which the option nodes excludes", "add that node to nodes=", move)
+		return refuse("which the option nodes excludes", "add that node to nodes=, or "+move)
 	case s.Data.Sticky == "":
 		return failedFault("sticky: the release of supvisors on %s does not support sticky apps: upgrade it", node)
 	}

@@ -27,6 +27,9 @@ func (d *driver) describeTrial(k subjectKind, r *rollout.Rollout, result supervi
 		newAction(progress.Started, processNames(result.Started)),
 		newAction(progress.Checked, processNames(result.Checked)),
 	)
+	if slices.ContainsFunc(result.Started, d.isSpare) {
+		summary = summary.DisplayedAs(d.describeWithSpares(result, templates))
+	}
 	if len(summary.Actions) == 0 && subject.Kind() == rollout.Release && len(d.affectedSpecs(k, subject)) == 0 {
 		summary = progress.Message(fmt.Sprintf("warning: no process belongs to the release, so nothing was restarted "+
 			"or checked: check programs in [release:%s]", subject.Name()))
@@ -39,6 +42,27 @@ func (d *driver) describeTrial(k subjectKind, r *rollout.Rollout, result supervi
 	}
 	lines := slices.Concat(limitLines(result.Notes), limitLines(skipped))
 	return append([]progress.Note{summary}, progress.Messages(lines...)...)
+}
+
+// describeWithSpares returns the summary of a trial for a terminal. It marks the spares, which the user has not
+// configured.
+func (d *driver) describeWithSpares(result supervisor.TrialResult, templates []string) string {
+	started := processNames(result.Started)
+	for i, name := range result.Started {
+		if d.isSpare(name) {
+			started[i] += " as a temporary spare"
+		}
+	}
+	return progress.Summarize(
+		newAction(progress.Wrote, templates),
+		newAction(progress.Restarted, processNames(result.Restarted)),
+		newAction(progress.Started, started),
+	).Text
+}
+
+func (d *driver) isSpare(name process.Namespec) bool {
+	_, replicas := d.deps.Scheduler.View().FindReplicas(name)
+	return slices.ContainsFunc(replicas, func(r cluster.ReplicaView) bool { return r.Name == name && r.IsSpare })
 }
 
 // isActivated reports whether a roll-out activates the program of a local process. The supervisor takes such a replica

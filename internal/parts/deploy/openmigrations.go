@@ -61,9 +61,10 @@ func (t *draftOrder) admitMigration(c clusterStatus, isForced bool) error {
 			t.Warnings = append(t.Warnings, fmt.Sprintf("prepare_once of %s may still be running on %s", title, node))
 		case c.unreachable[node] == nil:
 			refusals = append(refusals,
-				fmt.Sprintf("prepare_once of %s is still running on %s: wait until it ends, or add --force", title, node))
+				fmt.Sprintf("prepare_once of %s is still running on %s: wait until it ends, "+
+					"or add --force if two migrations can safely run at once", title, node))
 		default:
-			refusals = append(refusals, fmt.Sprintf("prepare_once of %s may still be running on %s, which is lost: "+
+			refusals = append(refusals, fmt.Sprintf("prepare_once of %s may still be running on %s, which is unreachable: "+
 				"wait until it returns or for %v, run remove-node %[2]s if it is gone for good, "+
 				"or add --force to run another one now", title, node, remaining))
 		}

@@ -39,7 +39,7 @@ func unresponsivePeerProblems(s *discovery.Snapshot) []doctor.Problem {
 		Check:    doctor.Services,
 		Problem: "the endpoints on " + strings.Join(s.Unheard, ", ") + " are unknown: for a service without other " +
 			"endpoints, templates keep the last ones and DNS returns SERVFAIL",
-		Hint:     "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
+		Hint:     "restore the connection; if a node is gone for good, supervisorctl remove-node ends its membership",
 		Instance: "endpoints",
 		Shared:   true,
 		CausedBy: doctor.NodeResources(s.Unheard...),

@@ -210,7 +210,8 @@ func describeAbsentVoters(view *cluster.View, absent []string) (text, hint strin
 	hint = "take no other voter down until the daemon runs again on " + strings.Join(absent, ", ")
 	if len(unreachable) > 0 {
 		clauses = append(clauses, "out of reach: "+strings.Join(unreachable, ", "))
-		hint = "bring the voters back, or replace them: edit core_identifiers and run reread, or use remove-node"
+		hint = "bring the voters back. If they are gone for good, replace them: edit core_identifiers and run reread, " +
+			"or use remove-node, which ends their membership"
 	}
 	return strings.Join(clauses, "; "), hint
 }

@@ -42,7 +42,7 @@ type problemDetails struct {
 	// Description is the text of the problem in the command doctor.
 	Description string `json:"description,omitempty"`
 
-	// advice has the parts of Hint that a message shows even if there is a Command.
+	// advice has the parts of Hint that the text of a message shows.
 	advice []string
 }
 
@@ -71,7 +71,7 @@ func (n *notice) toEvent(node string, now time.Time) event {
 		Since:       history.FormatTime(cmp.Or(p.Since, n.firstSeen)),
 		Impact:      p.Impact,
 		Evidence:    p.Evidence,
-		advice:      p.Advice,
+		advice:      selectAdvice(p),
 		Hint:        p.Hint,
 		Command:     p.Command,
 		Description: p.Problem,
@@ -81,6 +81,15 @@ func (n *notice) toEvent(node string, now time.Time) event {
 	}
 	repeatsEvidence := n.hasHeadline && p.HasFailures && !r.Job
 	return event{Record: r, Problem: details, hasHeadline: n.hasHeadline, repeatsEvidence: repeatsEvidence}
+}
+
+// selectAdvice returns the whole hint unless the problem's command leads to the remedy. The command for an app's data
+// only shows its state. A hint is never the next step, because it may name a command that has a cost.
+func selectAdvice(p *doctor.Problem) []string {
+	if p.Command == "" || p.Check == doctor.Data {
+		return []string{p.Hint}
+	}
+	return p.Advice
 }
 
 // closingTitle returns the text by which a closing message refers to an opening. It is "" for a failed roll-out that
@@ -129,6 +138,8 @@ func (e *event) detailLines(maxEvidence int) (lines []string) {
 		add("Advice: ", advice)
 	}
 	add("Last change: ", p.Change)
-	add("Next: ", cmp.Or(p.Command, p.Hint))
+	if p.Command != "" || p.Hint != "" {
+		add("Next: ", cmp.Or(p.Command, "supervisorctl doctor"))
+	}
 	return lines
 }

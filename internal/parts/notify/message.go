@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -26,23 +25,24 @@ type message struct {
 // newMessage lists as many events as fit into maxText, and counts the rest. clean must turn the text of an
 // event into a single line.
 func newMessage(node string, b batch, clean func(string) string) message {
-	text := ""
-	if len(b.records) == 0 || slices.ContainsFunc(b.records, func(e event) bool { return !e.hasHeadline }) {
-		text = clean(node) + ": " // Such a text may not say which node it is about.
-	}
-	if b.count > 1 {
-		text += fmt.Sprintf("%d events\n", b.count)
-	}
-	command := "history"
-	if len(b.records) > 0 && b.records[0].Problem != nil {
-		command = "doctor"
+	// A message about problems begins with the first one, because a chat shows that line as the preview.
+	text, command := "", "doctor"
+	if len(b.records) == 0 || b.records[0].Problem == nil {
+		text, command = clean(node)+": ", "history"
+		if b.count > 1 {
+			text += fmt.Sprintf("%d events\n", b.count)
+		}
 	}
 	more := func(n int) string { return fmt.Sprintf("and %d more: supervisorctl %s", n, command) }
 	room := maxText - len(text) - len(more(b.count))
 	var lines []string
 	for _, r := range b.records {
-		line := clean(r.headline())
-		for cut := []rune(r.headline()); len(lines) == 0 && len(line) > room && len(cut) > 0; {
+		headline := r.headline()
+		if text == "" && !r.hasHeadline {
+			headline = node + ": " + headline // Such a text may not say which node it is about.
+		}
+		line := clean(headline)
+		for cut := []rune(headline); len(lines) == 0 && len(line) > room && len(cut) > 0; {
 			cut = cut[:len(cut)/2]
 			line = clean(string(cut)) + "…"
 		}

@@ -42,7 +42,7 @@ func TestSlowIncidents(t *testing.T) {
 				return []doctor.Problem{{Severity: doctor.Warning, Check: doctor.Certificate, Name: "shop:web",
 					Shared: true, Urgent: true, Problem: "the certificate expires", Hint: "check DNS"}}
 			},
-			key: "certificate/shop:web//", cause: "the certificate expires", next: "check DNS",
+			key: "certificate/shop:web//", cause: "the certificate expires", next: "supervisorctl doctor",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

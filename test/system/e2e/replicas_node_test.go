@@ -21,7 +21,7 @@ func TestStopAllOfLimitedUserSparesClusterJob(t *testing.T) {
 			t.Errorf("%s: %v", method, err)
 		}
 	}
-	c.want("apps", 0, `report_0 +\S+ +STOPPED\n`)
+	c.want("apps", 0, `report_0 +\S+ +STOPPED +it waits for its next scheduled run\n`)
 	c.want("stop all", 0, ``)
 	c.want(asNora+"start all", 1, `shop:plain: started.*`+refusal)
 	c.await("apps", `report_0 +\S+ +STOPPED +it was stopped by`)

@@ -34,12 +34,21 @@ type Snapshot struct {
 	PrecedesMigration bool `json:"precedes_migration,omitempty"`
 	// HasSucceeded is false until the deploy has put its version in use.
 	HasSucceeded bool `json:"succeeded,omitempty"`
+	// IsUnfinished is true from the start of prepare_once until that run, a later run or a later deploy has succeeded.
+	IsUnfinished bool `json:"unfinished,omitempty"`
+	// UndoneBy is the start of the rollback that has undone the deploy, in Unix milliseconds, or 0.
+	UndoneBy int64 `json:"undone_by,omitempty"`
 	// WasHarmless is true if the deploy has failed, and the data still equalled the snapshot afterwards.
 	WasHarmless bool `json:"harmless,omitempty"`
 	// HasDeletedFiles is true if the snapshot has the files of a shared path that the deploy has emptied.
 	HasDeletedFiles bool `json:"deleted_files,omitempty"`
 	// Lacks lists the paths that the deploy has added to the option shared, and whose files were still in a version's folder.
 	Lacks []string `json:"lacks,omitempty"`
+}
+
+// PrecedesMigrationOf reports whether the deploy that began at a time took the snapshot before prepare_once.
+func (s Snapshot) PrecedesMigrationOf(deploy int64) bool {
+	return s.PrecedesMigration && s.Deploy == deploy
 }
 
 // Folder returns the name of the snapshot's folder.

@@ -73,6 +73,8 @@ for number in 4, 5, 6:
     said = (old if number == 5 else hosts[-1]).must(f"remove-node {old}")
     if f"is now only on {hosts[0]}" not in said or "keeps the secrets" not in said:
         wrong(f"remove-node {old} says: {said}")
+    if said.count(f"logins that know only {old}") != 1:
+        wrong(f"remove-node {old} does not mention the logins once: {said}")
     if Path(old.state, "ca.key").exists():
         wrong(f"{old} keeps the key of the authority")
     old.off()

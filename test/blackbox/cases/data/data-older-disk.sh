@@ -1,11 +1,12 @@
 #!/bin/bash
 # The data node returns with last night's disk. The app runs and copies continue, but the copy with the day's orders stays.
-# doctor names that copy until the user deletes its folder.
+# An alert says so, and doctor names that copy until the user deletes its folder.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 says() { "${@:2}" 2>&1 | grep -q "$1"; }
 nodes=2
-gates
+receiver 8099
+gates $'[notify:chat]\nurl=http://127.0.0.1:8099/\ngather=1'
 form
 own=$(printf '%s\n' shared=data/,uploads/ sticky=true copy_every=10s)
 store v1
@@ -38,6 +39,7 @@ for key in later-1 later-2; do
 	await 40 "the copies do not continue" copied later
 done
 await 10 "doctor does not name the newer copy" reported
+await "no alert names the older data" grep -qs 'older data of shop' told
 folder=$(grep -oE "$d/$via/[^ ]*/copy-[0-9]+" report)
 grep -q "data restore shop --from ${folder##*/}-n$via" report || wrong "doctor does not name the restore: $(cat report)"
 holds day "$(find "$folder" -name shop.db)" || wrong "the folder that doctor names: $lack"

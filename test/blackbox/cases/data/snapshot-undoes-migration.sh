@@ -43,7 +43,7 @@ launch site
 for text in a b c; do expect "a new note" ' 200' ask 1 / -d $text; done
 
 migration second '("notes", "first")' 'm.RemoveField("Note", "text"), m.RunSQL("no statement")'
-ends_with 1 'database server.*Later writes are set aside.*data restore shop --from' ship 1 site
+ends_with 1 's old.*database server.*only if.*loses all writes.*data restore shop --from' ship 1 site
 snapshot=$(advised_state)
 expect "the site without its column" ' 500' ask 1 /
 for _ in 1 2; do ends_with 1 "--from $snapshot" ship 1 site; done

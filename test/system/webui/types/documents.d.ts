@@ -70,7 +70,7 @@ interface SecretInfo { name: string; changed: string; by: string; }
 interface SecretChange { deployed: boolean; covered: string[]; }
 interface DataCopy { node: string; age: number; }
 interface DataState { name: string; kind: string; node: string; age: number; size: number; reason: string; }
-interface Data { app: string; node: string; state: string; generation: number; size: number; copy_every: number; copies: DataCopy[]; export_state: string; export_age: number; states: DataState[]; warnings: string[]; }
+interface Data { app: string; node: string; state: string; generation: number; absence: string; size: number; copy_every: number; copies: DataCopy[]; export_state: string; export_age: number; states: DataState[]; warnings: string[]; }
 interface Owner { name: string; node: string; token: number; until: number; }
 interface Voting { voters: string[]; problem: string; }
 interface Endpoint { service: string; address: string; port: number; name: string; node: string; }

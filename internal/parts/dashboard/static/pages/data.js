@@ -44,11 +44,12 @@ function describeExport(/** @type {Doc.Data} */ data) {
 function LiveData({ data, onExport }) {
   const { app, node, state, size, copies: [copy] } = data;
   const isAway = state === 'lost' || state === 'moving';
+  const word = data.absence ? 'offline' : state;
   const protection = copy ? `copy on ${copy.node}, ${formatDuration(copy.age)} old` : 'no copy';
   return html`<li><div class="grow"><b>Live data</b> on <${NodeLink} id=${node} />
-      ${isAway && html` <${State} word=${state.toUpperCase()} as=${state} />`}<br />
+      ${isAway && html` <${State} word=${word.toUpperCase()} as=${state} />`}<br />
       <small>${formatSize(size)}; ${state === 'free' ? 'not sticky' : protection}; ${describeExport(data)}</small></div>
-    <${Button} icon="download" name="download" label="Download" disabledBy=${isAway && `The data is ${state}`}
+    <${Button} icon="download" name="download" label="Download" disabledBy=${isAway && `The data is ${word}`}
       onClick=${() => download(app, { node }, onExport)} /></li>`;
 }
 

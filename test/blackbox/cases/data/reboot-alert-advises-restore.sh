@@ -1,0 +1,22 @@
+#!/bin/bash
+# The data node of a sticky app shuts down cleanly for a reboot. The alert says that the app is down, but its next step does
+# not replace the data with an old copy. Neither the alert nor a command calls the node lost.
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../data.bash"
+nodes=2
+receiver 8099
+gates $'[notify:chat]\nurl=http://127.0.0.1:8099/\ngather=1'
+form
+own=$'shared=data/,uploads/\nsticky=true\ncopy_every=1h' store v1
+launch v1
+await "no copy is listed" gives 'copy-.*' states 1 copy
+home=$(place)
+via=$(other "$home")
+kill "$(daemon "$home")"
+wait "$(daemon "$home")"
+await "no alert has a safe next step" grep -qs 'Next: supervisorctl data shop' told
+! grep -qE 'Next: supervisorctl data restore|is lost' told || wrong "a clean shutdown gives this alert: $(<told)"
+ends_with 1 'which was shut down.*Only if.*lose all writes.*data restore shop' sv "$via" doctor
+ends_with 0 "data on n$home .was shut down" sv "$via" data shop
+ends_with 1 'which was shut down' ship "$via" v1
+right "the alert leads to a command that changes nothing"
