@@ -27,8 +27,8 @@ func (d *driver) describeTrial(k subjectKind, r *rollout.Rollout, result supervi
 		newAction(progress.Started, processNames(result.Started)),
 		newAction(progress.Checked, processNames(result.Checked)),
 	)
-	if slices.ContainsFunc(result.Started, d.isSpare) {
-		summary = summary.DisplayedAs(d.describeWithSpares(result, templates))
+	if spares := r.SparesOn(d.deps.NodeName); len(spares) > 0 && len(result.Started) > 0 {
+		summary = summary.DisplayedAs(describeWithSpares(result, templates, spares))
 	}
 	if len(summary.Actions) == 0 && subject.Kind() == rollout.Release && len(d.affectedSpecs(k, subject)) == 0 {
 		summary = progress.Message(fmt.Sprintf("warning: no process belongs to the release, so nothing was restarted "+
@@ -46,10 +46,10 @@ func (d *driver) describeTrial(k subjectKind, r *rollout.Rollout, result supervi
 
 // describeWithSpares returns the summary of a trial for a terminal. It marks the spares, which the user has not
 // configured.
-func (d *driver) describeWithSpares(result supervisor.TrialResult, templates []string) string {
+func describeWithSpares(result supervisor.TrialResult, templates []string, spares []cluster.ReplicaChange) string {
 	started := processNames(result.Started)
-	for i, name := range result.Started {
-		if d.isSpare(name) {
+	for _, change := range spares {
+		if i := slices.Index(result.Started, change.SpareName()); i >= 0 {
 			started[i] += " as a temporary spare"
 		}
 	}
@@ -58,11 +58,6 @@ func (d *driver) describeWithSpares(result supervisor.TrialResult, templates []s
 		newAction(progress.Restarted, processNames(result.Restarted)),
 		newAction(progress.Started, started),
 	).Text
-}
-
-func (d *driver) isSpare(name process.Namespec) bool {
-	_, replicas := d.deps.Scheduler.View().FindReplicas(name)
-	return slices.ContainsFunc(replicas, func(r cluster.ReplicaView) bool { return r.Name == name && r.IsSpare })
 }
 
 // isActivated reports whether a roll-out activates the program of a local process. The supervisor takes such a replica
