@@ -30,6 +30,8 @@ func TestNextStepIsSafe(t *testing.T) {
 		packages[folder].addFile(file)
 	}
 	for _, sources := range packages {
+		// Hints may name any command. Matching by name alone would confuse them with the commands beside them.
+		delete(sources, "Hint")
 		for _, text := range sources.findUnsafe(nextStepNames...) {
 			t.Errorf("%s: %s can become a next step: move it to the hint, with its condition and its cost",
 				positions.Position(text.Pos()), text.Value)

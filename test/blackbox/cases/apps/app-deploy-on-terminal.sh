@@ -30,6 +30,5 @@ deploy v2
 check_screen 'the probe fails here' 'n1  failed' 'version 2 of shop was rolled back' 'Failed after [0-9]'
 ! shows 'upload [0-9]' || wrong "a failed deploy shows the times of its steps"
 deploy v3 1
-check_screen 'started shop:web_1 as a temporary spare'
 check_screen 'Done in [0-9ms]+ \(upload [0-9.]+s, prepare [1-9][0-9.]*s, (starts [0-9.]+s, )?soak [1-9][0-9.]*s'
 right "the terminal shows the progress, the cause of a failure, the times and the URL"

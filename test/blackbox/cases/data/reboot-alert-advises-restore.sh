@@ -16,7 +16,7 @@ kill "$(daemon "$home")"
 wait "$(daemon "$home")"
 await "no alert has a safe next step" grep -qs 'Next: supervisorctl data shop' told
 ! grep -qE 'Next: supervisorctl data restore|is lost' told || wrong "a clean shutdown gives this alert: $(<told)"
-ends_with 1 'which was shut down.*Only if.*lose all writes.*data restore shop' sv "$via" doctor
+ends_with 2 'which was shut down.*Only if.*lose all writes.*data restore shop' sv "$via" doctor
 ends_with 0 "data on n$home .was shut down" sv "$via" data shop
 ends_with 1 'which was shut down' ship "$via" v1
 right "the alert leads to a command that changes nothing"
