@@ -103,7 +103,7 @@ type program struct {
 	// layout and view are the results of the last review. They are nil if no node offers the program.
 	layout *layout
 	view   *ProgramView
-	// worksSince is since when the Master has seen the program run well despite a settings.Halt, or zero.
+	// worksSince is when the Master began to see the program run well despite a settings.Halt, or zero.
 	worksSince time.Time
 }
 

@@ -64,7 +64,7 @@ type requestState struct {
 	isWaiting bool
 	// awaitsRollout suspends the timeout, because a roll-out has deadlines of its own.
 	awaitsRollout bool
-	// awaitsSoak does the same for a Soak.
+	// awaitsSoak suspends the timeout while the request waits for the verdict on a Soak.
 	awaitsSoak bool
 	// steps grows as the request makes progress.
 	steps int

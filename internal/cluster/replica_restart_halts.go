@@ -7,8 +7,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Secrets are never rolled back, because that could revive a revoked key. After a halt, the old replicas serve, but
-// each further start gets the secrets that have failed. A settings.Halt records that until the program has worked.
+// Secrets are never rolled back, because that could revive a revoked key. After a restart halts, the old replicas keep
+// serving, but any replica that starts gets the failed secrets. A settings.Halt records this risk until the program
+// proves to work.
 
 // secretsProofTime is how long a program must run well outside a soak to show that its secrets work.
 const secretsProofTime = time.Minute
@@ -58,7 +59,7 @@ func (s *replicaScheduler) reviewHalt(l *layout) {
 	}
 	stored, _ := current.Get(settings.HaltKey(l.name.Group, l.name.Process))
 	works, isReplaced := l.view.assessAfterHalt(halt, stored.Clock)
-	if !works || halt.FailsVisitors && !isReplaced { // The process that has failed its visitors looks healthy.
+	if !works || halt.FailsVisitors && !isReplaced { // A process with bad responses still looks healthy.
 		l.worksSince = noDeadline
 		return
 	}
@@ -73,8 +74,8 @@ func (s *replicaScheduler) reviewHalt(l *layout) {
 	s.removeHalt(l.name)
 }
 
-// assessAfterHalt reports whether all placed replicas run well, at least one of them with the secrets of the halt, and
-// whether all of them have started since the clock haltedAt.
+// assessAfterHalt inspects the placed replicas. works is true if all run well, and at least one has the secrets of the
+// halt. isReplaced is true if all have started since haltedAt, which is in Unix microseconds.
 func (p *ProgramView) assessAfterHalt(halt settings.Halt, haltedAt int64) (works, isReplaced bool) {
 	isReplaced = true
 	for _, r := range p.RegularReplicas() {

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// restartNewsDelay is how long after the stop of a replica a node may learn of the restart that has caused it.
+// restartNewsDelay is the longest expected delay between a replica's stop and a node learning that a restart caused it.
 const restartNewsDelay = 5 * time.Second
 
 // isRestartProgressing reports whether a restart explains all replicas that a program lacks, and none of them has

@@ -9,9 +9,10 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Changed secrets can break a program as a new version can. So a restart in turn soaks the first child of each program
-// that has them, and stops no other replica meanwhile. The Core watches the process. The daemon finds the soak in the
-// View, times it, judges the page and the requests as in a deploy, and answers with EndSoak.
+// Changed secrets can break a program just as a new version can. A rolling restart therefore soaks each program's first
+// process with the new secrets: it observes that process for a while, and stops no other replica meanwhile. The Core
+// watches the process. The daemon finds the soak in the View, times it, judges the front page and the requests as in a
+// deploy, and responds with EndSoak.
 
 // A Soak asks the local daemon to judge a replica, which may be on another node.
 type Soak struct {
@@ -22,10 +23,10 @@ type Soak struct {
 	Replica ReplicaView
 }
 
-// EndSoak gives the verdict on a Soak. The result is true, even if no restart waits for it any more.
+// EndSoak gives the verdict on a Soak. The request's result is true, even if no restart awaits the verdict any more.
 type EndSoak struct {
 	ID uint64
-	// Failure is a clause that says how the replica has failed its visitors. It is empty if the replica has passed.
+	// Failure is a clause that says what was wrong with the replica's responses. It is empty if the replica has passed.
 	Failure string
 }
 
@@ -65,8 +66,8 @@ func (r *replicaRestart) trialOf(program process.Namespec) *secretsTrial {
 	return nil
 }
 
-// openTrial begins a trial if the next start of a replica gives it secrets that are new to it, or have failed before.
-// If they change again during the restart, the trial begins anew.
+// openTrial begins a trial if a replica's next start will use secrets that are new to the replica, or that have failed
+// before. If the secrets change again during the restart, the trial starts over.
 func (r *replicaRestart) openTrial(l *layout, before ReplicaView) {
 	isService := !l.options.IsJob && !l.isManualTask
 	if !r.control.InTurn || !r.control.ChecksPages || !isService || l.definition.Version == 0 {
@@ -92,7 +93,7 @@ func (r *replicaRestart) openTrial(l *layout, before ReplicaView) {
 	}
 }
 
-// skipTrialIfRestarted spares a program its soak if a restart has already succeeded with the current secrets.
+// skipTrialIfRestarted skips a program's soak if a restart has already succeeded with the current secrets.
 func (r *replicaRestart) skipTrialIfRestarted(l *layout) {
 	if t := r.trialOf(l.name); t != nil {
 		isLater := func(restart settings.Record) bool { return restart.RestartClock() > t.To }
@@ -160,8 +161,8 @@ func (r *replicaRestart) beginSoak(l *layout, t *secretsTrial, targets []*restar
 	}
 }
 
-// watchSoak fails a soak whose process has ended or is unhealthy. If another command or the loss of a node has taken
-// the process away, it drops the soak, so that another one begins.
+// watchSoak fails a soak whose process has exited or is unhealthy. If the process is gone because of another command or
+// a lost node, watchSoak discards the soak, so that a new soak can begin.
 func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 	s := r.scheduler
 	subject := l.byID[t.subject]

@@ -10,8 +10,8 @@ import (
 
 const rejectedSecretsInstance = "rejected secrets"
 
-// rejectedSecrets reports the programs whose restart has halted with secrets that still apply. It alerts although the
-// old replicas serve, because the next crash or reboot would take them away.
+// rejectedSecrets reports the programs whose restart has halted with secrets that still apply. The problem is urgent
+// even while the old replicas serve, because a crash or a reboot would restart them with those secrets.
 func rejectedSecrets(v *cluster.View) (found []Problem) {
 	for _, p := range v.Programs {
 		app := p.Name.Group

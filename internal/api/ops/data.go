@@ -49,7 +49,7 @@ type Data struct {
 	Node       string `json:"node" xmlrpc:"node"`
 	State      string `json:"state" xmlrpc:"state"`
 	Generation int64  `json:"generation" xmlrpc:"generation"`
-	// Absence says why the data node is down, such as "was shut down". It is "" unless a user has caused that.
+	// Absence says why the data node is down, such as "was shut down". It is "" unless a user took the node down.
 	Absence string `json:"absence,omitempty" xmlrpc:"absence,omitempty"`
 	// Size is in bytes. It is -1 if it is unknown.
 	Size int64 `json:"size" xmlrpc:"size"`

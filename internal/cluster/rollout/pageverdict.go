@@ -123,8 +123,8 @@ func (c PageComparison) HasOldBroken() bool {
 	return c.Initial.Works() && (!c.Old.Works() || hasStoppedLoading)
 }
 
-// Baseline returns the responses that the new version has to match, which are the better of Initial and Old. A migration
-// that breaks the old version thus excuses no broken new one.
+// Baseline returns the responses that the new version has to match: the better of Initial and Old. A broken new version
+// thus fails even if a migration has broken the old version too.
 func (c PageComparison) Baseline() PageSeries {
 	if c.HasOldBroken() {
 		return c.Initial

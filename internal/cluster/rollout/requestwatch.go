@@ -111,7 +111,7 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 // extendOrPassLook decides on a second look whose requests, which are in t, have shown no sign so far.
 func (w *RequestWatch) extendOrPassLook(now time.Time, t RequestTally) {
 	if left := w.look.timeLeft(now, t, w.paces); left > 0 {
-		// Some signs show only at an end, so a long wait has several.
+		// Some signs are checked only when w.ends is reached, so a long wait is split into several short waits.
 		w.ends, w.soaked, w.look.hasPassed = now.Add(min(left, minQuietTime)), 0, false
 		return
 	}
@@ -123,7 +123,8 @@ func (w *RequestWatch) extendOrPassLook(now time.Time, t RequestTally) {
 	w.ends, w.pairs, w.look.hasPassed = time.Time{}, requestPairs{}, true
 }
 
-// beginPeriod lets all requests in total pass.
+// beginPeriod resets the watch, so that the requests in total no longer count against the version. It keeps the
+// warnings.
 func (w *RequestWatch) beginPeriod(total RequestTally) {
 	*w = RequestWatch{base: total, latest: total, warnings: w.warnings}
 }

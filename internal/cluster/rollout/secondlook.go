@@ -8,21 +8,24 @@ import (
 const (
 	// A second look begins secondLookDelay after a sign, so that it misses the rest of a brief outage.
 	secondLookDelay = 5 * time.Second
-	// Failures have stopped if none has come for minQuietTime, and for quietGaps times their mean gap.
+	// Failures count as stopped once none has occurred for minQuietTime, or for quietGaps times the mean interval
+	// between them, whichever is longer.
 	minQuietTime = 10 * time.Second
 	quietGaps    = 4
 	// maxSecondLook limits the wait for further failures.
 	maxSecondLook = 2 * time.Minute
 )
 
-// A secondLook tests whether the signs of a bad version come again. It is zero if there has been no sign.
+// A secondLook is an extra observation period that tests whether the signs of a bad version recur. The zero value means
+// that there has been no sign.
 type secondLook struct {
 	// suspected has the signs, and suspicion describes them.
 	suspected signs
 	suspicion string
 	begins    time.Time
 	hasBegun  bool
-	// hasPassed is true if the look has ended before the soak. Its failures and the later ones then still count.
+	// hasPassed is true if the look has passed while the soak continues. All failures since the look began still count
+	// until the soak ends.
 	hasPassed bool
 }
 
@@ -54,8 +57,8 @@ func (l secondLook) warn(t RequestTally) string {
 	return "warning: " + l.suspicion + "; " + result + t.describePaths()
 }
 
-// failurePaces has a pace for each kind of request that can add up to a sign. The paces include the requests from
-// before a second look, because those tell how long the next one may take to come.
+// failurePaces measures the frequency of each kind of request that can indicate a bad version. It includes the requests
+// from before a second look, because they show how long to wait for the next failure.
 type failurePaces struct{ failed, doubtful, leftEarly failurePace }
 
 // add records the requests that have ended since the previous call.

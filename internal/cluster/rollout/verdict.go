@@ -73,7 +73,8 @@ type RequestTally struct {
 	SlowShare float64
 	// IgnoresAbandoned is true if a node does not record abandoned requests, so that OldShare lacks them.
 	IgnoresAbandoned bool
-	// IsInMaintenance is true if the front pages of both versions show maintenance mode, in which requests must fail.
+	// IsInMaintenance is true if the front pages of both versions show maintenance mode, so failed requests are
+	// expected.
 	IsInMaintenance bool
 }
 

@@ -116,9 +116,10 @@ func (c *ReplicaCounts) Add(other ReplicaCounts) {
 	c.OldestOpen = max(c.OldestOpen, other.OldestOpen)
 }
 
-// Since returns what a sum has gained after an earlier reading. It keeps the open requests.
+// Since returns how much the counters have grown since an earlier reading. The fields about open requests are
+// unchanged.
 func (c ReplicaCounts) Since(earlier ReplicaCounts) ReplicaCounts {
-	if c.Requests < earlier.Requests { // The sum has begun anew.
+	if c.Requests < earlier.Requests { // The counters were reset.
 		return c
 	}
 	c.Requests -= min(c.Requests, earlier.Requests)

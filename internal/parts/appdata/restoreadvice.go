@@ -22,7 +22,8 @@ type endedRollout struct {
 	Deploy     int64 `json:"deploy"`
 	To         int   `json:"to"`
 	IsRollback bool  `json:"rollback,omitempty"`
-	// WasCutShort is true if the failure is not the data node's, whose last output the user may thus have missed.
+	// WasCutShort is true if the deploy did not fail on the data node. The user may then have missed that node's last
+	// output.
 	WasCutShort bool `json:"cut_short,omitempty"`
 	// HasMigrated is true if prepare_once is known to have begun.
 	HasMigrated bool `json:"migrated,omitempty"`
@@ -45,7 +46,7 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	var calls sync.WaitGroup
 	for i, node := range nodes {
 		calls.Go(func() {
-			// A node that is lost or older offers no snapshot.
+			// The error is ignored: a node that is unreachable or runs an older release adds no notes.
 			answer, _ := p.local.peers.call(ctx, node, call{request: request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}})
 			notes[i] = answer.Result.Notes
 		})
@@ -54,8 +55,8 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	return slices.Concat(notes...)
 }
 
-// isOfLiveData reports whether a snapshot was taken of the data that the app still uses, on this node or on the node to which
-// this one has moved it.
+// isOfLiveData reports whether a snapshot was taken of the data that the app still uses, either on this node or on the
+// node to which this node has moved the data.
 func (k *keeper) isOfLiveData(s datadir.Snapshot) bool {
 	best := k.bestClaim()
 	return s.Generation == best.Generation || s.Generation == best.Generation-1 && best.Is(k.dir.Record().Handover)

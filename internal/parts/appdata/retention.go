@@ -56,7 +56,8 @@ func rateSnapshots(all []datadir.Snapshot, keep int, now time.Time) []worth {
 }
 
 // hasSameFailure reports whether others have a failed snapshot for the command of s before they have a successful one.
-// A restore or a successful migration begins a new row of failures, whose first snapshot a deploy advises.
+// A restore or a successful migration begins a new series of failures. A failed deploy advises restoring the first
+// snapshot of its series.
 func hasSameFailure(s datadir.Snapshot, others iter.Seq2[int, datadir.Snapshot]) bool {
 	for _, other := range others {
 		isSameRow := other.IsUnfinished == s.IsUnfinished && other.Generation == s.Generation

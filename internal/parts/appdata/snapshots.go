@@ -189,7 +189,7 @@ func (p *Part) WatchMigration(ctx context.Context, r *rollout.Rollout, migrate f
 		s.IsUnfinished = s.IsUnfinished || s.PrecedesMigrationOf(r.ID.StartedAt)
 	})
 	if err := migrate(); err != nil {
-		k.markIfHarmless(ctx, r.ID.StartedAt) // A later comparison would blame more of the visitors' writes on it.
+		k.markIfHarmless(ctx, r.ID.StartedAt) // Compare now, before visitors change the data further.
 		return err
 	}
 	k.updateSnapshots(func(s *datadir.Snapshot) { s.IsUnfinished = false })

@@ -33,7 +33,8 @@ func (d *driver) describeRestoredSite(ctx context.Context, r *rollout.Rollout) [
 	return append(notes, progress.Message("warning: the rollback has not repaired the site. "+forwardAdvice))
 }
 
-// adviseOnBadPages extends the error of a task that runs before any replica changes, and so has no Rollback task.
+// adviseOnBadPages adds advice to err if the version in use has a bad front page. It is for tasks that run before any
+// replica changes, because no Rollback task follows them to give that advice.
 func (d *driver) adviseOnBadPages(ctx context.Context, r *rollout.Rollout, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err

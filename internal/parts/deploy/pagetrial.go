@@ -61,7 +61,8 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 		if c.Old.Streak == 0 {
 			c.Old = c.askOld(ctx)
 		}
-		// If other nodes have replaced all old replicas, they have judged the version, and the siblings count instead.
+		// If other nodes have replaced all old replicas, those nodes have already judged the version. The replica is
+		// then compared with its siblings instead of the initial page.
 		if c.Old.Streak > 0 || !t.servesElsewhere(spec) {
 			c.Initial = page.Initial
 		}
@@ -126,7 +127,7 @@ func (t pageTrial) listPages() (pages []pageID) {
 	return pages
 }
 
-// recordInitialPages asks the old version before a command of the deploy can break it.
+// recordInitialPages requests the old version's pages before a command of the deploy can break them.
 func (t pageTrial) recordInitialPages(ctx context.Context) {
 	var all sync.WaitGroup
 	for _, id := range t.listPages() {

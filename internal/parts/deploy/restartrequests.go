@@ -41,7 +41,7 @@ type replicaMeter struct {
 	isStale     bool
 }
 
-// update takes the response of the replica's node. A node of an earlier release reports no requests.
+// update records the counts that the replica's node has sent. A node with an older release reports no requests.
 func (m *replicaMeter) update(response countsResponse, err error) {
 	m.isStale = response.IsStale || err != nil && !errors.Is(err, errPeerTooOld)
 	if m.isStale {

@@ -132,7 +132,7 @@ func (s restartSoak) findOldReplicas() (old []cluster.ReplicaView) {
 	return old
 }
 
-// describeSoakFailure words the error of a judge for a restart, which has neither a previous version nor --soak.
+// describeSoakFailure rewords a page or request error for a restart, which has neither a previous version nor --soak.
 func describeSoakFailure(err error) string {
 	text := err.Error()
 	if failure, ok := errors.AsType[*rollout.PageError](err); ok {

@@ -83,8 +83,9 @@ func (n *notice) toEvent(node string, now time.Time) event {
 	return event{Record: r, Problem: details, hasHeadline: n.hasHeadline, repeatsEvidence: repeatsEvidence}
 }
 
-// selectAdvice returns the whole hint unless the problem's command leads to the remedy. The command for an app's data
-// only shows its state. A hint is never the next step, because it may name a command that has a cost.
+// selectAdvice returns the advice that an alert shows. It returns the whole hint if the problem has no command, or is
+// about an app's data, because that command only shows the data's state. A hint never appears after "Next:", because it
+// may name a destructive command.
 func selectAdvice(p *doctor.Problem) []string {
 	if p.Command == "" || p.Check == doctor.Data {
 		return []string{p.Hint}

@@ -75,8 +75,8 @@ func (c *osChild) widen(stream Stream) {
 	c.system.widePipeCount.Add(-1)
 }
 
-// widenAtStart enlarges a new pipe, because a burst may be a program's first output. It leaves half of maxWide to the
-// streams that turn out to need it.
+// widenAtStart enlarges a new pipe, because a burst may be a program's first output. It reserves half of maxWide for
+// streams that need a larger pipe later.
 func (c *osChild) widenAtStart(stream Stream) {
 	if c.fds[stream] >= 0 && c.system.widePipeCount.Load() < maxWide/2 {
 		c.widen(stream)

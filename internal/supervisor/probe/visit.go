@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
-// maxRedirects is the limit of browsers.
+// maxRedirects is the number of redirects that browsers follow before they give up.
 const maxRedirects = 20
 
 // A Visit is like FetchPage, but goes on as a browser would: it waits for the end of the body, and follows the
@@ -33,7 +33,8 @@ type Visit struct {
 
 // VisitResult describes a visit whose first request got a response.
 type VisitResult struct {
-	// Status is that of the first response. FinalStatus is that of the last, or 0 if the redirects lead to none.
+	// Status is the status code of the first response. FinalStatus is the status code after all redirects, or 0 if they
+	// lead to no final response.
 	Status, FinalStatus int
 	// IsComplete is true if the last response has ended, and is no server error.
 	IsComplete bool

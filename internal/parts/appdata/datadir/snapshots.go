@@ -46,7 +46,7 @@ type Snapshot struct {
 	Lacks []string `json:"lacks,omitempty"`
 }
 
-// PrecedesMigrationOf reports whether the deploy that began at a time took the snapshot before prepare_once.
+// PrecedesMigrationOf reports whether a deploy, identified by its start time, took the snapshot before prepare_once.
 func (s Snapshot) PrecedesMigrationOf(deploy int64) bool {
 	return s.PrecedesMigration && s.Deploy == deploy
 }

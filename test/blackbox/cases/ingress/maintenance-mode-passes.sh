@@ -1,5 +1,5 @@
 #!/bin/bash
-# Visitors are served well during the build. Then prepare_once turns maintenance mode on, and after turns it off.
+# Visitors are served well during the build. Then prepare_once turns maintenance mode on, and the after command turns it off.
 # The deploy only warns, although every request to the new version gets 503.
 # needs: root curl ip ss unshare
 # weight: 2
