@@ -26,7 +26,8 @@ func (c *Core) beginMigration(r *Rollout) {
 	case r.Subject.Kind() == App && r.Migrator == "":
 		r.Phase = Changing
 	case slices.Contains(r.LeftOut, r.migrator()), r.MigrationTimeout > 0 && !c.isUp(r.migrator()):
-		r.startRollback(r.migrator(), "the node that should run prepare_once was lost: deploy again")
+		node := r.migrator()
+		r.startRollback(node, "the node that should run prepare_once "+c.describeAbsence(node)+": deploy again")
 	default:
 		r.Phase = Migrating
 	}
@@ -51,7 +52,7 @@ func (c *Core) awaitAfterCommand(r *Rollout) {
 	case c.isPresent(r, r.AfterNode):
 		return
 	default:
-		failure = "the node was lost"
+		failure = "the node " + c.describeAbsence(r.AfterNode)
 	}
 	if failure != "" {
 		r.addNotes(r.AfterNode, progress.Message("warning: the after command has failed: "+failure))

@@ -20,6 +20,8 @@ type Config struct {
 	Accepts func(Subject) bool
 	// IsStandalone reports whether the node runs without a cluster. A nil function means that it never does.
 	IsStandalone func() bool
+	// WasShutDown reports whether an absent node has announced its shutdown. It affects only messages, and may be nil.
+	WasShutDown func(node string) bool
 	// Clock is the node's clock for commands, which the cluster core shares. If it is nil, the Core creates one.
 	Clock *hlc.Clock
 	// NewID returns a new random string.

@@ -6,7 +6,8 @@ import "slices"
 // version, so their reports prove nothing.
 func (c *Core) withdrawWithoutData(r *Rollout) {
 	if r.DataNode != "" && r.Phase.allowsRollback() && !r.IsFinal && !c.isPresent(r, r.DataNode) {
-		r.startRollback(r.DataNode, "the node that has the app's data was lost: repeat the command when it is back")
+		r.startRollback(r.DataNode, "the node that has the app's data "+c.describeAbsence(r.DataNode)+
+			": repeat the command when it is back")
 	}
 }
 

@@ -132,6 +132,14 @@ func (c *Core) isUp(node string) bool {
 	return node == c.cfg.Self || c.up[node] && !c.unsupported[node] && !c.isForeign(node)
 }
 
+// describeAbsence returns the words that follow the name of a node that is not up.
+func (c *Core) describeAbsence(node string) string {
+	if c.cfg.WasShutDown != nil && c.cfg.WasShutDown(node) {
+		return "was shut down"
+	}
+	return "was lost"
+}
+
 // advanceRollouts advances each roll-out by at most one step, and reports whether any roll-out changed. It does
 // nothing unless this node is the active Master.
 func (c *Core) advanceRollouts() (moved bool) {
@@ -238,7 +246,7 @@ func (c *Core) countDoneOrRollBack(r *Rollout, nodes []string) (done int) {
 			r.rollBackAfter(node, report)
 			return -1
 		case !c.isUp(node):
-			r.startRollback(node, "the node was lost")
+			r.startRollback(node, "the node "+c.describeAbsence(node))
 			return -1
 		}
 	}

@@ -107,6 +107,20 @@ func TestParallel(t *testing.T) {
 	})
 }
 
+func TestShutdownIsNoLoss(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		for _, node := range []string{"n1", "n3"} {
+			s.host(node).core.cfg.WasShutDown = func(node string) bool { return node == "n2" }
+		}
+		s.begin("n1", 1, "")
+		s.until("n2:2")
+		s.kill(s.host("n2"))
+		if r := s.want("n3", "back", "n1:2 n2:2 n1:1"); r.Cause() != "n2: the node was shut down" {
+			t.Error(r.Cause())
+		}
+	})
+}
+
 func TestLoss(t *testing.T) {
 	t.Run("of a node while it changes", func(t *testing.T) {
 		runScenarios(t, 3, func(s *scenario) {

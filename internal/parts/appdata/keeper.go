@@ -140,7 +140,7 @@ func (k *keeper) checkShrinkage() error {
 func (k *keeper) adviseOnShrinkage() string {
 	return fmt.Sprintf("if that was an accident, return to that copy with supervisorctl data restore %s, and lose the "+
 		"writes since then. Otherwise accept the data as it is with supervisorctl data move %[1]s %s, "+
-		"which lets new copies replace that one", k.app, k.NodeName)
+		"after which new copies overwrite that copy", k.app, k.NodeName)
 }
 
 // beginChange takes the turn for a move or a restore. From then on, roll-outs of the app are refused.

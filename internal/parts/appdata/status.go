@@ -69,7 +69,7 @@ func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error
 	if k.placement().State == sticky.Lost {
 		what := cmp.Or(k.dir.LostFolder(), k.dir.Record().Folders[datadir.Shared]+" or its mark")
 		warnings = append(warnings, fmt.Sprintf("%s runs, but the data in %s is gone: put it back. %s. "+
-			"With --empty, it starts without data", k.NodeName, what, ops.AdviseLastResort(k.app)))
+			"To start without data, add --empty to that command", k.NodeName, what, ops.AdviseLastResort(k.app)))
 	} else if err := k.checkShrinkage(); err != nil {
 		warnings = append(warnings, err.Error())
 	} else if app.CopyEvery > 0 && !hasOtherMembers(k.Scheduler.View()) {

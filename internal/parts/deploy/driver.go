@@ -96,6 +96,10 @@ func (d *driver) open(saved rollout.Saved) {
 	cfg.Clock = deps.Scheduler.CommandClock()
 	cfg.NewID = rand.Text
 	cfg.IsStandalone = d.isStandalone
+	cfg.WasShutDown = func(node string) bool {
+		v := d.view()
+		return v != nil && v.DownReasonOf(node).Kind == cluster.WasShutDown
+	}
 	cfg.Upgraded = d.handedOver != nil
 	d.restoreTrials()
 	cfg.Discovery = !d.knowsAllPeers()

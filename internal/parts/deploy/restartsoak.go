@@ -102,7 +102,7 @@ func (s restartSoak) judgePage(ctx context.Context, first rollout.PageResponse) 
 		if response := s.askPage(ctx, s.Replica); response != nil {
 			return *response
 		}
-		return rollout.PageResponse{Failure: s.Replica.Nick + " could not be asked"}
+		return first // A node that does not answer is no evidence against the secrets.
 	}
 	return c.conclude(ctx)
 }
@@ -146,5 +146,5 @@ func describeSoakFailure(err error) string {
 			text += "; " + failure.Reason
 		}
 	}
-	return text + ". Only if you expect these failures, use --force"
+	return text + ". Correct the secrets and restart again. Only if you expect these failures, use --force"
 }
