@@ -12,7 +12,7 @@ import (
 // proves to work.
 
 // secretsProofTime is how long a program must run well outside a soak to show that its secrets work.
-const secretsProofTime = time.Minute
+const secretsProofTime = 60 * time.Second
 
 // storeHalts stores a halt for each program that has failed with changed secrets. It runs when the restart ends.
 func (r *replicaRestart) storeHalts() {

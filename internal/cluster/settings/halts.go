@@ -3,6 +3,8 @@ package settings
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // haltFormat is the format of the value of a HaltedRestart record.
@@ -29,11 +31,13 @@ func (h Halt) Record(app, program string) Record {
 // Halt returns the halt of a program, and whether it has one.
 func (s Set) Halt(app, program string) (h Halt, exists bool) {
 	r, exists := s.Get(HaltKey(app, program))
-	if !exists {
-		return h, false
+	fields := strings.Fields(r.Value)
+	if !exists || len(fields) < 3 {
+		return Halt{}, false
 	}
-	_, err := fmt.Sscanf(r.Value, haltFormat, &h.From, &h.To, &h.FailsVisitors)
-	return h, err == nil
+	from, fromErr := strconv.ParseInt(fields[0], 10, 64)
+	to, toErr := strconv.ParseInt(fields[1], 10, 64)
+	return Halt{From: from, To: to, FailsVisitors: fields[2] == "true"}, fromErr == nil && toErr == nil
 }
 
 // RejectedSecrets returns the changes of secrets with which a restart of a program has halted, and that still apply.
