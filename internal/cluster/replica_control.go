@@ -320,7 +320,8 @@ func (ctl *control) judge(before, now ReplicaView) error {
 	}
 	switch {
 	case ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted && (ctl.InTurn || now.Progress == ReplicaStuck),
-		now.Progress == ReplicaStuck && now.Gate().HasFailed && !isAccepted:
+		now.Progress == ReplicaStuck && now.Gate().HasFailed && !isAccepted,
+		now.Progress == ReplicaStuck && ctl.restart != nil && ctl.restart.hasFailedSoak(now):
 		return fault(StillRunning, "%s: %s", now.Name, now.Reason)
 	case now.Progress != ReplicaReady && !now.HasSucceeded && !isAccepted:
 		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)

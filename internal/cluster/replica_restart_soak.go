@@ -202,6 +202,13 @@ func (r *replicaRestart) assessSoak(target *restartTarget, v ReplicaView) (Repli
 	return v, true
 }
 
+// hasFailedSoak reports whether a replica has failed its soak.
+func (r *replicaRestart) hasFailedSoak(v ReplicaView) bool {
+	return slices.ContainsFunc(r.trials, func(t *secretsTrial) bool {
+		return t.failure != "" && t.soak != nil && t.soak.Replica.Name == v.Name
+	})
+}
+
 // runsWell reports whether a replica is RUNNING, and neither a check nor the gate has found a fault.
 func (r ReplicaView) runsWell() bool {
 	isRunning := r.Progress == ReplicaReady && r.Info != nil && r.Info.State == process.Running

@@ -270,6 +270,22 @@ func TestRollbackAfterFailedDeployNamesVersion(t *testing.T) {
 	}
 }
 
+func TestMigrationOfFailedDeployIsSuspect(t *testing.T) {
+	s := newStage(t)
+	r := &s.Rollouts[0]
+	r.From, r.Phase = r.To, rollout.RolledBack
+	r.From.Since = time.UnixMicro(r.Clock).Unix()
+	r.To.Number++
+	r.ID.StartedAt, r.Times.PrepareOnce = time.UnixMicro(r.Clock).UnixMilli(), 1
+	s.enter(1, "n2", process.Backoff)
+	s.enter(1, "n2", process.Fatal)
+	p := s.list(2)[0]
+	const want = "the failed deploy of version 3 of shop has run prepare_once"
+	if p.Command != "supervisorctl logs shop" || p.Change == nil || p.Change.Summary != want {
+		t.Errorf("got the command %q and the change %+v", p.Command, p.Change)
+	}
+}
+
 func TestMissingAndHungReplicasBlameNoDeploy(t *testing.T) {
 	s := newStage(t)
 	s.enter(1, "n2", process.Starting)

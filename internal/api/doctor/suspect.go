@@ -154,6 +154,10 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 	if first.Kind == SymptomGrowth && onset.Sub(first.Started) < memoryLimitPeriod {
 		onset = first.Started // A leak shows long after it has begun.
 	}
+	if migration := suspectMigration(r, onset); migration != nil && first.Version == version.Number {
+		p.Rollback = ""
+		return migration
+	}
 	switch {
 	case first.Version != version.Number || !precedes(s.Time, onset, suspectPeriod):
 		return nil
@@ -182,6 +186,24 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 	}
 	s.Summary += version.Commit.Suffix()
 	return s
+}
+
+// suspectMigration returns a failed deploy that has run prepare_once shortly before the onset of a problem, or nil. The
+// migration has stayed in effect, so a rollback to an even older version would not help.
+func suspectMigration(r *rollout.Rollout, onset time.Time) *suspect {
+	began := time.UnixMilli(r.ID.StartedAt)
+	hasLeftMigration := r.IsWithdrawn() && !r.ReusesVersion && r.Times.PrepareOnce > 0
+	if !hasLeftMigration || !precedes(began, onset, suspectPeriod) {
+		return nil
+	}
+	summary := "the failed deploy of " + r.Subject.Title(r.To) + " has run prepare_once"
+	return &suspect{
+		Change:       Change{Kind: ChangeDeploy, Time: began, Summary: summary},
+		secretsAfter: began,
+		command:      "supervisorctl logs " + r.Subject.Name(),
+		hint: "a rollback does not undo prepare_once: if the migration is the cause, " +
+			"deploy a corrected version that works with the current data",
+	}
 }
 
 // namesFullDisk reports whether a line of a program's output has the system's text for a full disk.
