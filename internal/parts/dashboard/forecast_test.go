@@ -106,9 +106,11 @@ func TestForecastOfRules(t *testing.T) {
 		t.Errorf("%+v", job)
 	}
 	at := ask(`[{"action":"stop","target":"app:one"}]`).Stops[0].Node
-	for _, action := range []string{"shutdown_node", "restart_node"} { // it has autostart=false
-		if got, want := fate(ask(`[{"action":"`+action+`","node":"`+at+`"}]`)), "stops app:one@"+at+
-			" its running_failure_strategy is CONTINUE"; got != want {
+	for action, want := range map[string]string{
+		"shutdown_node": "stops app:one@" + at + " its running_failure_strategy is CONTINUE",
+		"restart_node":  "stops app:one@" + at + "; starts app:one@" + at, // The Master starts it when the node returns.
+	} {
+		if got := fate(ask(`[{"action":"` + action + `","node":"` + at + `"}]`)); got != want {
 			t.Errorf("%s: got %s, want %s", action, got, want)
 		}
 	}
