@@ -162,6 +162,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/rollout/old-page":   {request: "POST /cluster/rollout/old-page", isForPeers: true},
 	"/cluster/rollout/page":       {request: "POST /cluster/rollout/page", isForPeers: true},
 	"/cluster/rollout/processes":  {request: "POST /cluster/rollout/processes", isForPeers: true},
+	"/cluster/rollout/counts":     {request: "POST /cluster/rollout/counts", isForPeers: true},
 	"/cluster/rollout/failed":     {request: "POST /cluster/rollout/failed", isForPeers: true},
 	"/cluster/rollout/kept":       {request: "POST /cluster/rollout/kept", isForPeers: true},
 	"/cluster/rollout/start":      {request: "POST /cluster/rollout/start", isForPeers: true},
