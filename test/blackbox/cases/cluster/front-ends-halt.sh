@@ -50,7 +50,7 @@ cancel_agreement() {
 	sv 1 status erp:db
 }
 
-all_see() { for n in 1 2; do sv $n sstatus "erp:$1" | grep -qw "$2" || return 1; done; }
+all_see() { for n in 1 2; do sv "$n" sstatus "erp:$1" | grep -qw "$2" || return 1; done; }
 # prepare STATE: erp is running on n1, is spread with ui on n2, or lacks ui after a migration that has finished or has failed.
 prepare() {
 	chmod +x "$d/bin/db"
