@@ -79,8 +79,10 @@ func TestOverviewOfFailures(t *testing.T) {
 	tb.usable("failing")
 	tb.pictures("failing")
 
+	// The cluster retries by itself. Only a start of several processes asks, so they must fail until the question is open.
+	tb.click(".wrong [data-do=start]", "Start 3")
+	tb.until("the question is open", `document.querySelector('dialog[open]')`)
 	w.must(os.Remove(h.Path("crash")))
-	tb.click(".wrong [data-do=start]", "")
 	tb.agree()
 	h.Write("ready", "")
 	tb.until("all replicas run", `T.find('.fine') && T.find('.tally .good', '3 of 3')`)
