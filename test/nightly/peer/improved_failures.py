@@ -5,8 +5,20 @@ from situation import Situation
 
 def ignores_running_strategy_at_start(s: Situation, process: str) -> bool:
     """Only the original stops the process, after a program with STOP_APPLICATION has failed to start."""
-    return s.original.verbs(process) == [*s.ours.verbs(process), "stop"] and any(
-        s.application.processes[name].is_broken and s.application.running_failure(name) == "STOP_APPLICATION"
+    ours, original = s.ours.verbs(process), s.original.verbs(process)
+    # If another node runs the sequence, the original's Master stops the application at once. That interrupts a task,
+    # and can kill a new process before it has logged its start.
+    is_interrupted = (
+        s.step.is_request
+        and s.step.node != s.original.master
+        and original in ([], ["start"])
+        and len(original) < len(ours)
+        and "stop" not in ours
+    )
+    return any(
+        s.application.processes[name].is_broken
+        and s.application.running_failure(name) == "STOP_APPLICATION"
+        and (original == [*ours, "stop"] or (is_interrupted and s.position(name) == s.position(process)))
         for name, _ in s.original.started
     )
 

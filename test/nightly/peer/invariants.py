@@ -22,3 +22,5 @@ def find_violations(s: Situation) -> Iterator[str]:
     for process, node in started:
         if node not in s.application.allowed_nodes(process):
             yield f"the rules do not allow {process} on {node}"
+        if s.application.processes[process].wait_exit and "end" not in s.ours.verbs(process):
+            yield f"{process} is killed before its end"
