@@ -83,7 +83,7 @@ func (c *Core) watchDeafNode(n *node, d *Delta) {
 	}
 }
 
-// forgetDeafness ends the special treatment of a peer, because it hears again or is not heard any more.
+// forgetDeafness clears a peer's one-way link state, because the link now works or fails in both directions.
 func (c *Core) forgetDeafness(n *node) {
 	if c.isDeaf(n) {
 		c.self.modes.Deaf = without(slices.Clone(c.self.modes.Deaf), n.id.Identifier)

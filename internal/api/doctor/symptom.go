@@ -102,7 +102,7 @@ func (l SymptomLog) RecordState(i *process.Info, spec *process.Spec, current set
 	case i.State == process.Stopping && reason == caller.ReasonMemory:
 		s = l.add(SymptomMemoryLimit, i, i.Cause.Why, current, now)
 	case i.State == process.Stopping && reason == caller.ReasonNoLease:
-		// A move can cure this failure, so it is not ongoing and does not count towards a crash loop.
+		// The process can run on another node, so a lost lease is neither ongoing nor part of a crash loop.
 		l.add(SymptomLostLease, i, i.Cause.Why, current, now).IsReplica = spec.Replica != nil
 		l.markRecovered(i.Namespec())
 	case i.State == process.Running:

@@ -24,7 +24,7 @@ import (
 type leftFinder struct {
 	*keeper
 	searchPace
-	// told has the last result that each reachable node has received.
+	// told maps each reachable node to the last search result that was sent to it.
 	told map[string]bool
 }
 
