@@ -104,24 +104,24 @@ running  nothing   ui:.stopped.*db:.stopped.*db:.started.*migrate:.started.*ui:.
 finished nothing   started.erp:ui               button start_application erp
 finished nothing   started.erp:ui               button start_group erp n1
 finished nothing   ^erp:ui.started:.True$       sv 1 start_process CONFIG erp:*
-running  migrate   step.erp:migrate             sv 1 restart erp:*
-running  migrate   step.erp:migrate             sv 2 restart erp:*
-running  migrate   step.erp:migrate             sv 2 restart --nodes n1 erp:*
-running  migrate   step.erp:migrate             sv 2 restart erp:* unknown
-spread   migrate   step.erp:migrate             sv 1 restart erp:*
-spread   migrate   step.erp:migrate             sv 1 restart --nodes all erp:*
-spread   migrate   step.erp:migrate             sv 1 restart --nodes all erp:* unknown
+running  migrate   program.erp:migrate          sv 1 restart erp:*
+running  migrate   program.erp:migrate          sv 2 restart erp:*
+running  migrate   program.erp:migrate          sv 2 restart --nodes n1 erp:*
+running  migrate   program.erp:migrate          sv 2 restart erp:* unknown
+spread   migrate   program.erp:migrate          sv 1 restart erp:*
+spread   migrate   program.erp:migrate          sv 1 restart --nodes all erp:*
+spread   migrate   program.erp:migrate          sv 1 restart --nodes all erp:* unknown
 running  db        db:.ERROR..file.is.not.exec  sv 2 restart erp:*
-running  migrate   step.erp:migrate             operation restart erp:*
-failed   migrate   step.erp:migrate             sv 1 start_process CONFIG erp:*
-failed   migrate   step.erp:migrate             button start_application erp
-failed   migrate   step.erp:migrate             button start_group erp n1
-failed   migrate   step.erp:migrate             button start_all erp n1
+running  migrate   program.erp:migrate          operation restart erp:*
+failed   migrate   program.erp:migrate          sv 1 start_process CONFIG erp:*
+failed   migrate   program.erp:migrate          button start_application erp
+failed   migrate   program.erp:migrate          button start_group erp n1
+failed   migrate   program.erp:migrate          button start_all erp n1
 running  migrate   erp:migrate                  button restart_application erp
-running  db        step.erp:db                  button restart_group erp n1
-failed   migrate   step.erp:migrate             device /v1/apps/erp/start
-failed   migrate   step.erp:migrate             device /supervisor/v1/apps/erp/start
-running  db        step.erp:db                  device /v1/restart
+running  db        program.erp:db               button restart_group erp n1
+failed   migrate   program.erp:migrate          device /v1/apps/erp/start
+failed   migrate   program.erp:migrate          device /supervisor/v1/apps/erp/start
+running  db        program.erp:db               device /v1/restart
 running  successor web_                         button restart_group shop n2
 running  successor web_                         button restart_application shop
 running  successor web_                         operation restart shop
