@@ -16,6 +16,10 @@ const (
 	defaultBatchThreshold = 400
 	// batchInterval is the minimum time between two reconciliations of batched events.
 	batchInterval = time.Second / 100
+	// In a large cluster, that time grows by batchIntervalPerNode for each node. It grows by syncIntervalPerNode during
+	// SYNCHRONIZATION, when no sequence waits for the events, and each Report changes the view of every process.
+	batchIntervalPerNode = time.Millisecond / 2
+	syncIntervalPerNode  = 5 * time.Millisecond
 )
 
 // IsBatching reports whether the Core has applied events that it has not reconciled yet. The next Timer event
@@ -27,6 +31,15 @@ func (c *Core) IsBatching() bool { return c.isBatching }
 func (c *Core) NeedsTimer(ev Event) bool {
 	_, timer := ev.(Timer)
 	return c.isBatching && !timer && !c.isBatchable(ev)
+}
+
+// batchEnd returns the earliest time at which batched events are reconciled.
+func (c *Core) batchEnd() time.Time {
+	perNode := batchIntervalPerNode
+	if c.state() == Synchronization {
+		perNode = syncIntervalPerNode
+	}
+	return c.reconciledAt.Add(max(batchInterval, time.Duration(len(c.nodes))*perNode))
 }
 
 // isBatchable reports whether ev is a routine event of a large application or cluster. Failures are never
@@ -42,9 +55,16 @@ func (c *Core) isBatchable(ev Event) bool {
 			return c.exceedsBatchThreshold(c.replicas.copies)
 		}
 		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.isLarge(ev.Order.Namespec.Group)
+	case PeerJoined:
+		return c.isRoutineHandshake(ev.Identity.Identifier, InstanceStopped)
+	case PeerReport:
+		return c.isRoutineHandshake(ev.Report.Identity.Identifier, InstanceChecking)
 	case PeerDelta:
+		if change := ev.Delta.ModesChange; change != nil {
+			return c.hasManyNodes() && c.isRoutineStatus(ev.Identifier, change.Status)
+		}
 		if ev.Delta.Instance != nil || ev.Delta.Tick != nil || ev.Delta.Replicas.isRoutine() {
-			return c.exceedsBatchThreshold(len(c.nodes) * len(c.nodes))
+			return c.hasManyNodes()
 		}
 		if ev.Delta.Removed != nil {
 			return c.isOneOfManyReplicas(*ev.Delta.Removed)
@@ -52,6 +72,26 @@ func (c *Core) isBatchable(ev Event) bool {
 		return ev.Delta.Process != nil && c.isProgress(ev.Delta.Process)
 	}
 	return false
+}
+
+// isRoutineHandshake reports whether the local node is still collecting the peers of a large cluster, and has the named
+// peer in the expected state.
+func (c *Core) isRoutineHandshake(identifier string, expected InstanceState) bool {
+	n := c.byID[identifier]
+	return c.hasManyNodes() && c.state() == Synchronization && n != nil && n.state == expected
+}
+
+// isRoutineStatus reports whether the local node may miss a peer's status, which may be nil, if the next one follows
+// at once. The node must see every state of a Master, and every reason to begin an election.
+func (c *Core) isRoutineStatus(sender string, status *Modes) bool {
+	master := c.self.modes.Master
+	switch {
+	case status == nil:
+		return true
+	case sender == master || sender == status.Master:
+		return false
+	}
+	return c.state() <= Election || status.Master == master
 }
 
 // isRoutine reports whether r, which may be nil, has only what every node publishes during a deploy: its programs, its
@@ -80,6 +120,8 @@ func (c *Core) isLarge(name string) bool {
 	app := c.byApp[name]
 	return app != nil && c.exceedsBatchThreshold(len(app.procs))
 }
+
+func (c *Core) hasManyNodes() bool { return c.exceedsBatchThreshold(len(c.nodes) * len(c.nodes)) }
 
 func (c *Core) exceedsBatchThreshold(n int) bool {
 	return n > cmp.Or(c.cfg.BatchThreshold, defaultBatchThreshold)

@@ -108,7 +108,8 @@ func BenchmarkLaunch(b *testing.B) {
 			l.join(n.id.Nick, "shop:db")
 			for _, state := range []InstanceState{InstanceChecking, InstanceRunning} {
 				for _, seen := range l.c.nodes {
-					l.delta(n.id.Nick, Delta{Instance: &SeenInstance{seen.id.Identifier, state}})
+					change := &ModesChange{Instances: map[string]InstanceState{seen.id.Identifier: state}}
+					l.delta(n.id.Nick, Delta{ModesChange: change})
 				}
 			}
 		}

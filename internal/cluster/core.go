@@ -119,9 +119,9 @@ type Core struct {
 	seq           uint64
 	// sharedModes is the value of the local Modes that was last published to the peers.
 	sharedModes Modes
-	// sharedPendingStarts lists the processes of the local Modes.PendingStarts, in the same order.
-	sharedPendingStarts []*proc
-	// pendingRound counts the calls of collectPendingStarts, which uses it to mark the processes that it has
+	// observationsDueAt is when the node publishes the Modes that it is holding back, or zero. See sharemodes.go.
+	observationsDueAt time.Time
+	// pendingRound counts the calls of pendingStartNames, which uses it to mark the processes that it has
 	// visited.
 	pendingRound uint64
 
@@ -240,7 +240,7 @@ func New(now time.Time, cfg Config) *Core {
 // returned slice. If NeedsTimer(ev) is true, the caller must pass a Timer event first.
 func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.advanceClock(now)
-	c.isBatching = now.Before(c.reconciledAt.Add(batchInterval)) && c.isBatchable(ev)
+	c.isBatching = now.Before(c.batchEnd()) && c.isBatchable(ev)
 	version := c.topologyVersion
 	c.apply(ev)
 	if !c.isBatching && (!isTick(ev) || c.topologyVersion != version || !c.isIdle() || c.replicas.hasWork()) {
@@ -272,7 +272,7 @@ func isTick(ev Event) bool {
 func (c *Core) isIdle() bool {
 	return (c.state() == Operation || c.state() == Distribution) && c.isTopologyAgreed() && !c.hasJobs() &&
 		len(c.lost)+len(c.recentStarts)+len(c.failures.open)+len(c.pending)+len(c.missingRequests) == 0 &&
-		len(c.sharedModes.Updating) == 0 &&
+		len(c.sharedModes.Updating) == 0 && c.observationsDueAt.IsZero() &&
 		!slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.availability == Draining })
 }
 
@@ -397,7 +397,7 @@ func (c *Core) apply(ev Event) {
 // Deadline returns the next time at which a Timer event is needed, and false when nothing is timed.
 func (c *Core) Deadline() (time.Time, bool) {
 	if c.isBatching {
-		return c.reconciledAt.Add(batchInterval), true
+		return c.batchEnd(), true
 	}
 	var at time.Time
 	earlier := func(t time.Time) {
@@ -424,6 +424,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 	c.starter.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	c.stopper.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	earlier(c.nextFailover())
+	earlier(c.observationsDueAt)
 	c.replicas.visitDeadlines(earlier)
 	return at, !at.IsZero()
 }
@@ -476,24 +477,6 @@ func (c *Core) share(d Delta) {
 	c.emit(Share{Seq: c.seq, Delta: d})
 }
 
-// shareModes publishes the local Modes if they have changed. A node that has left the cluster publishes
-// nothing, so its peers keep its last Modes and take over the pending starts listed there.
-func (c *Core) shareModes() {
-	m := &c.self.modes
-	m.Starting = c.starter.isBusy()
-	m.Stopping = c.stopper.isBusy()
-	m.Lost = c.lostNames()
-	m.PendingStarts = c.updatePendingStarts(m.PendingStarts)
-	m.Jobs = c.jobNames()
-	if d, ok := diffModes(&c.sharedModes, m); ok {
-		c.sharedModes = *m
-		if c.self.availability.isMember() {
-			c.share(d)
-		}
-		c.touchNode(c.self)
-	}
-}
-
 func (c *Core) emit(e Effect) { c.effects = append(c.effects, e) }
 
 func (c *Core) log(level Level, format string, args ...any) {
@@ -503,6 +486,7 @@ func (c *Core) log(level Level, format string, args ...any) {
 // handleLocalTick updates the local clocks, runs the periodic checks and publishes the tick. The first tick
 // admits the local node to the cluster.
 func (c *Core) handleLocalTick(t Tick) {
+	c.publishModes()
 	c.self.localTick = t
 	c.self.setTick(t, c.now, true)
 	c.wall = t.Wall

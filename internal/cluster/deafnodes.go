@@ -78,7 +78,14 @@ func (c *Core) loseDeafNodes() {
 
 // watchDeafNode requests the Report of a deaf peer if a change of its Modes shows that it hears again.
 func (c *Core) watchDeafNode(n *node, d *Delta) {
-	if m, ok := d.ModesAfter(Modes{}); ok && hearsAny(&m, c.localSide()) {
+	// The earlier Modes of the peer are unknown, so m has only what the change has set.
+	m, _ := d.ModesAfter(Modes{})
+	if d.ModesChange != nil {
+		for _, piece := range d.ModesChange.Deaf {
+			m.Deaf = append(m.Deaf, piece.Added...)
+		}
+	}
+	if hearsAny(&m, c.localSide()) {
 		c.emit(Resync{Identifier: n.id.Identifier})
 	}
 }

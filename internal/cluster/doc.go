@@ -34,6 +34,8 @@
 //	core.go              Core, Config and Step
 //	event.go             events, effects, orders and requests
 //	report.go            Report, Delta and the other types that nodes exchange
+//	modeschange.go       the form in which a node sends changes of its Modes; see also listchange.go
+//	sharemodes.go        when it sends them
 //	state.go             enumerations of states, and the transition table
 //	view.go, facts.go    the immutable View, and the recent history in it
 //	request.go           handling of client requests

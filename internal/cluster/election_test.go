@@ -99,7 +99,7 @@ func TestTerms(t *testing.T) {
 	saved := slices.Index(l.effects, Effect(SaveTerm{Term: 10}))
 	shared := slices.IndexFunc(l.effects, func(e Effect) bool {
 		s, ok := e.(Share)
-		return ok && s.Delta.Modes != nil && s.Delta.Modes.Term == 10
+		return ok && statusOf(s) != nil && statusOf(s).Term == 10
 	})
 	if saved < 0 || shared < saved {
 		t.Errorf("the term is saved at %d and told at %d", saved, shared)

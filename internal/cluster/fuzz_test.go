@@ -176,7 +176,7 @@ func fuzzed(t *testing.T, data []byte) {
 				if seq++; e.Seq != seq {
 					t.Fatalf("change %d has number %d", seq, e.Seq)
 				}
-				if m := e.Delta.Modes; m != nil {
+				if m := statusOf(e); m != nil {
 					if m.State != state && !Allowed(state, m.State) {
 						t.Fatalf("hop from %s to %s", state, m.State)
 					}

@@ -134,6 +134,9 @@ func (l *lab) join(nick string, programs ...string) {
 	l.t.Helper()
 	l.step(PeerJoined{Identity: Identity{Identifier: nick, Nick: nick}})
 	l.step(PeerReport{Report: l.report(nick, programs...)})
+	if l.c.IsBatching() {
+		l.step(Timer{})
+	}
 }
 
 // delta delivers the next change of a peer's Report.
@@ -318,9 +321,17 @@ func (l *lab) shares() []Share {
 func (l *lab) states() []State {
 	var list []State
 	for _, s := range l.shares() {
-		if m := s.Delta.Modes; m != nil && (len(list) == 0 || list[len(list)-1] != m.State) {
+		if m := statusOf(s); m != nil && (len(list) == 0 || list[len(list)-1] != m.State) {
 			list = append(list, m.State)
 		}
 	}
 	return list
+}
+
+// statusOf returns the status that a Share publishes, or nil.
+func statusOf(s Share) *Modes {
+	if s.Delta.ModesChange == nil {
+		return nil
+	}
+	return s.Delta.ModesChange.Status
 }

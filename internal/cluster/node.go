@@ -169,13 +169,9 @@ func (n *node) setModes(m Modes) bool {
 	return !same
 }
 
-// setSeenState updates one entry of a peer's Modes.Instances, and reports whether the entry has changed. The
-// map is copied at most once between two Views.
-func (n *node) setSeenState(seen SeenInstance) bool {
+// setSeenState updates one entry of a peer's Modes.Instances. The map is copied at most once between two Views.
+func (n *node) setSeenState(seen SeenInstance) {
 	old, known := n.modes.Instances[seen.Identifier]
-	if known && old == seen.State {
-		return false
-	}
 	if n.ownsInstances {
 		n.modes.Instances[seen.Identifier] = seen.State
 	} else {
@@ -187,7 +183,23 @@ func (n *node) setSeenState(seen SeenInstance) bool {
 	}
 	n.countState(seen.State, 1)
 	*n.topologyVersion++
-	return true
+}
+
+// applyModesChange updates the Modes of a peer, and reports whether Modes.Instances has changed. The result ok is false
+// if the change does not fit the known Modes.
+func (n *node) applyModesChange(change *ModesChange) (topologyChanged, ok bool) {
+	m, ok := change.applyExceptInstances(n.modes)
+	if !ok {
+		return false, false
+	}
+	n.modes = m
+	for id, state := range change.Instances {
+		n.setSeenState(SeenInstance{Identifier: id, State: state})
+	}
+	for _, id := range change.Forgotten {
+		n.setModes(n.modes.without(id))
+	}
+	return len(change.Instances)+len(change.Forgotten) > 0, true
 }
 
 // recountSeenStates recomputes seenRunning and seenUnstable after modes.Instances was replaced.
@@ -265,6 +277,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	c.running = nil
 	c.noteTopologyChange()
 	c.self.setModes(c.self.modes.with(n.id.Identifier, s))
+	c.postponeObservations()
 	if n != c.self && (s == InstanceStopped || s == InstanceIsolated) {
 		n.setModes(Modes{})
 		n.epoch = ""

@@ -152,14 +152,14 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		c.emit(Resync{Identifier: ev.Identifier})
 		return
 	}
+	d := &ev.Delta
+	if !c.applyModesDelta(n, d) {
+		c.log(Error, "instance %s: state update %d does not fit its known state; requesting its state again", n, ev.Seq)
+		c.emit(Resync{Identifier: ev.Identifier})
+		return
+	}
 	n.seq = ev.Seq
 	n.clearSilence()
-	d := &ev.Delta
-	if d.Instance != nil {
-		c.handleModesChange(n, n.setSeenState(*d.Instance))
-	} else if m, ok := d.ModesAfter(n.modes); ok {
-		c.setModes(n, m)
-	}
 	switch {
 	case d.Tick != nil:
 		n.localTick = c.self.tick
@@ -195,6 +195,22 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		n.forced = mergeForced(n.forced, *d.Forced)
 		c.refreshProcess(c.find(d.Forced.Namespec))
 	}
+}
+
+// applyModesDelta applies the part of a peer's Delta that concerns its Modes, if there is one. It returns false if the
+// Delta does not fit the known Modes.
+func (c *Core) applyModesDelta(n *node, d *Delta) bool {
+	if d.ModesChange == nil {
+		if m, ok := d.ModesAfter(n.modes); ok {
+			c.setModes(n, m)
+		}
+		return true
+	}
+	topologyChanged, ok := n.applyModesChange(d.ModesChange)
+	if ok {
+		c.handleModesChange(n, topologyChanged)
+	}
+	return ok
 }
 
 // setModes stores the Modes that a peer has published and reacts to the change.

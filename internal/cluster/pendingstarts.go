@@ -6,19 +6,14 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// longPendingList is the length of Modes.PendingStarts above which peers receive only the removed entries.
-// Sending the whole list after each start would cause quadratic traffic.
-const longPendingList = 2 * maxOrdersInFlight
-
-// collectPendingStarts returns the processes that the local node has yet to start. An application that
-// DISTRIBUTION is starting appears as its placeholder. Each returned process is marked with a new pendingRound.
-func (c *Core) collectPendingStarts() (procs []*proc) {
+// pendingStartNames returns the processes that the local node has yet to start. An application that
+// DISTRIBUTION is starting appears as its placeholder.
+func (c *Core) pendingStartNames() (names []process.Namespec) {
 	c.pendingRound++
-	procs = slices.Grow(procs, len(c.sharedPendingStarts))
 	add := func(p *proc) {
 		if p.pendingRound != c.pendingRound {
 			p.pendingRound = c.pendingRound
-			procs = append(procs, p)
+			names = append(names, p.ns)
 		}
 	}
 	for _, l := range c.lost {
@@ -36,8 +31,9 @@ func (c *Core) collectPendingStarts() (procs []*proc) {
 		}
 	}
 	if !c.starter.isBusy() {
-		return procs
+		return names
 	}
+	names = slices.Grow(names, len(c.sharedModes.PendingStarts))
 	for j := range c.starter.jobs() {
 		for cmd := range j.commands() {
 			switch {
@@ -48,55 +44,5 @@ func (c *Core) collectPendingStarts() (procs []*proc) {
 			}
 		}
 	}
-	return procs
-}
-
-func (c *Core) pendingStartNames() []process.Namespec { return namesOf(c.collectPendingStarts()) }
-
-func namesOf(procs []*proc) (names []process.Namespec) {
-	names = slices.Grow(names, len(procs))
-	for _, p := range procs {
-		names = append(names, p.ns)
-	}
 	return names
-}
-
-// updatePendingStarts returns the new value of Modes.PendingStarts, given the value that was last shared. A
-// long list that has only lost entries keeps its order, so that the change can be sent as Delta.ResolvedStarts.
-func (c *Core) updatePendingStarts(shared []process.Namespec) []process.Namespec {
-	procs := c.collectPendingStarts()
-	resolved := func(p *proc) bool { return p.pendingRound != c.pendingRound }
-	if len(shared) > longPendingList && len(shared) == len(c.sharedPendingStarts) {
-		c.sharedPendingStarts = slices.DeleteFunc(c.sharedPendingStarts, resolved)
-		if len(c.sharedPendingStarts) == len(procs) {
-			if len(procs) == len(shared) {
-				return shared
-			}
-			return namesOf(c.sharedPendingStarts)
-		}
-	}
-	c.sharedPendingStarts = procs
-	return namesOf(procs)
-}
-
-// resolvedStarts returns the entries that were removed from a long list of pending starts. It returns nil if
-// the whole list should be sent: the list is short, has lost many entries, or has changed in another way.
-func resolvedStarts(before, after []process.Namespec) (resolved []process.Namespec) {
-	if len(after) <= longPendingList {
-		return nil
-	}
-	for _, ns := range before {
-		if len(after) > 0 && after[0] == ns {
-			after = after[1:]
-			continue
-		}
-		resolved = append(resolved, ns)
-		if len(resolved) > longPendingList {
-			return nil
-		}
-	}
-	if len(after) > 0 {
-		return nil
-	}
-	return resolved
 }

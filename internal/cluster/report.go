@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"maps"
-	"reflect"
-	"slices"
 	"strings"
 	"time"
 
@@ -356,12 +354,11 @@ type Drain struct {
 
 // Delta is one change of a Report. Exactly one field is set, except that Drain accompanies KeepUnmovable.
 type Delta struct {
-	Modes *Modes `json:"modes,omitempty"`
-	// Instance replaces Modes if only one node was added or has changed its state. This short form saves bandwidth
-	// while many nodes connect to each other.
-	Instance *SeenInstance `json:"instance,omitempty"`
-	// ResolvedStarts replaces Modes if the only change is that these entries were removed from a long
-	// Modes.PendingStarts. Earlier releases ignore it and keep the entries until the next full Modes.
+	ModesChange *ModesChange `json:"change,omitempty"`
+	// Releases up to 0.4 send one of the next three fields in place of ModesChange: the whole Modes, one entry of
+	// Modes.Instances, or the entries that were removed from Modes.PendingStarts.
+	Modes          *Modes             `json:"modes,omitempty"`
+	Instance       *SeenInstance      `json:"instance,omitempty"`
 	ResolvedStarts []process.Namespec `json:"paid,omitempty"`
 
 	Tick *Tick `json:"tick,omitempty"`
@@ -389,64 +386,6 @@ type Delta struct {
 type SeenInstance struct {
 	Identifier string        `json:"identifier"`
 	State      InstanceState `json:"state"`
-}
-
-// ModesAfter applies the Delta to old and returns the result. The result ok is false if the Delta does not
-// concern the Modes.
-func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
-	switch {
-	case d.Modes != nil:
-		return *d.Modes, true
-	case d.Instance != nil:
-		return old.with(d.Instance.Identifier, d.Instance.State), true
-	case d.ResolvedStarts != nil:
-		old.PendingStarts = slices.DeleteFunc(slices.Clone(old.PendingStarts),
-			func(ns process.Namespec) bool { return slices.Contains(d.ResolvedStarts, ns) })
-		return old, true
-	}
-	return old, false
-}
-
-// diffModes returns the smallest Delta that turns a into b. The result ok is false if the two Modes are equal.
-func diffModes(a, b *Modes) (d Delta, ok bool) {
-	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
-		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term || a.Protocol != b.Protocol ||
-		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
-		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs) ||
-		!slices.Equal(a.ReplacedSteps, b.ReplacedSteps) || !slices.Equal(a.Updating, b.Updating) ||
-		!slices.Equal(a.Deaf, b.Deaf)
-	var seen *SeenInstance
-	if !isSameMap(a.Instances, b.Instances) {
-		kept := 0
-		for id, s := range b.Instances {
-			old, known := a.Instances[id]
-			if known {
-				kept++
-			}
-			if !known || old != s {
-				whole = whole || seen != nil
-				seen = &SeenInstance{Identifier: id, State: s}
-			}
-		}
-		whole = whole || kept < len(a.Instances) // The short form cannot remove a node.
-	}
-	if !slices.Equal(a.PendingStarts, b.PendingStarts) {
-		if resolved := resolvedStarts(a.PendingStarts, b.PendingStarts); resolved != nil && !whole && seen == nil {
-			return Delta{ResolvedStarts: resolved}, true
-		}
-		whole = true
-	}
-	if whole {
-		sent := *b
-		return Delta{Modes: &sent}, true
-	}
-	return Delta{Instance: seen}, seen != nil
-}
-
-// isSameMap reports whether a and b are the same map object, which is a cheap way to know that their contents
-// are equal.
-func isSameMap(a, b map[string]InstanceState) bool {
-	return reflect.ValueOf(a).Pointer() == reflect.ValueOf(b).Pointer()
 }
 
 // seconds converts a duration to the floating-point seconds that Supvisors' protocols use.

@@ -106,8 +106,7 @@ func TestModesOnTheWire(t *testing.T) {
 	}
 }
 
-// TestChangeOfModes checks that a change of any field produces a Delta, and that a change of one node uses the
-// short form.
+// TestChangeOfModes checks that a change of any field is noticed, and arrives in a Delta.
 func TestChangeOfModes(t *testing.T) {
 	base := func() Modes {
 		return Modes{Instances: map[string]InstanceState{"n1": InstanceRunning, "n2": InstanceRunning}}
@@ -130,15 +129,7 @@ func TestChangeOfModes(t *testing.T) {
 	} {
 		a, b := base(), base()
 		change(&b)
-		d, ok := diffModes(&a, &b)
-		after, shared := d.ModesAfter(a)
-		wantShort := name == "instance" || name == "newcomer"
-		if !ok || !shared || !reflect.DeepEqual(after, b) || (d.Instance != nil) != wantShort {
-			t.Errorf("%s: %+v makes %+v of it, want %+v", name, d, after, b)
-		}
-		if d, ok := diffModes(&b, &b); ok {
-			t.Errorf("%s: %+v tells nothing", name, d)
-		}
+		t.Run(name, func(t *testing.T) { checkModesChange(t, a, b) })
 	}
 	a := base()
 	if b := a.with("n1", InstanceFailed); a.Instances["n1"] != InstanceRunning || b.Instances["n1"] != InstanceFailed {

@@ -15,9 +15,8 @@ import (
 const (
 	// leaveTimeout limits the time spent announcing to the peers that this node leaves.
 	leaveTimeout = 500 * time.Millisecond
-	// Changes in this node's view of its peers are delayed so that they can be sent in batches. The maximum
-	// delay grows with the cluster: every gossip.NodesPerScaleStep nodes add one instanceDeltaDelay.
-	instanceDeltaDelay = 400 * time.Millisecond
+	// publishDelayStep is how long a change may wait for further changes, for every gossip.NodesPerScaleStep nodes.
+	publishDelayStep = 20 * time.Millisecond
 	// A discovered node is forgotten when it has been down for forgetAfter. The driver checks that every
 	// forgetTicks ticks.
 	forgetAfter, forgetTicks = 24 * time.Hour, 720
@@ -94,18 +93,23 @@ func (n *Node) Run(ctx context.Context) {
 			if n.isFrozen {
 				return
 			}
+		case reply := <-n.reportRequests:
+			reply <- n.core.Report()
 		case <-n.pendingStart:
 			// Queued events may describe the programs as they were before the node caught up.
 			n.flushEvents(driverCtx)
 			n.pendingStart = nil
 			n.syncLocalPrograms(driverCtx)
 		case <-ticker.C:
+			// Queued events come before timeouts, so that an overloaded node does not blame its peers for its backlog.
+			n.processInbox(driverCtx)
 			if next := untilNextTick(time.Now(), len(n.View().Instances)); next != period {
 				period = next
 				ticker.Reset(period)
 			}
 			tick()
 		case <-timer.C:
+			n.processInbox(driverCtx)
 			n.step(driverCtx, cluster.Timer{})
 		case <-ctx.Done():
 			if s := n.detachMembership(); s != nil {
@@ -224,7 +228,7 @@ func (n *Node) publishDelta(e cluster.Share) {
 	e.Delta.Replicas = n.sealSecrets(e.Delta.Replicas)
 	data, err := json.Marshal(e.Delta)
 	if err == nil {
-		err = s.log.AppendWithin(n.publishDelay(e.Delta), e.Seq, data)
+		err = s.log.AppendWithin(n.publishDelay(), e.Seq, data)
 	}
 	// On an error, the peers will notice the gap in the entry numbers and request a snapshot.
 	if err != nil {
@@ -233,14 +237,10 @@ func (n *Node) publishDelta(e cluster.Share) {
 	}
 }
 
-// publishDelay returns how long a change may be delayed for batching. Only changes in this node's view of a
-// peer are delayed: when many nodes start together, one write per change would wake each peer twice for every
-// node.
-func (n *Node) publishDelay(d cluster.Delta) time.Duration {
-	if d.Instance == nil {
-		return 0
-	}
-	return time.Duration(len(n.View().Instances)/gossip.NodesPerScaleStep) * instanceDeltaDelay
+// publishDelay returns how long a change may wait, so that it is sent in one write with the changes that follow it.
+// Each write wakes every peer. In a small cluster, the delay is zero.
+func (n *Node) publishDelay() time.Duration {
+	return time.Duration(len(n.View().Instances)/gossip.NodesPerScaleStep) * publishDelayStep
 }
 
 func (n *Node) deliverReply(r cluster.Reply) {

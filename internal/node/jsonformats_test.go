@@ -9,4 +9,5 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[forwardedCaller](t, "caller")
 	formattest.Check[refusal](t, "refusal")
+	formattest.Check[packedReport](t, "packed-report")
 }

@@ -54,6 +54,7 @@ type membership struct {
 // newMembership prepares a membership whose first log entry will have the number seq+1.
 func (n *Node) newMembership(seq uint64, extraPeers []gossip.Peer) (*membership, error) {
 	s := &membership{log: gossip.NewLog(n.cfg.Core.Epoch, seq, n.snapshot), firstPeerJoined: make(chan struct{})}
+	s.log.NewTranslator = newLegacyTranslator
 	g := n.cfg.Gossip
 	g.Name = n.cfg.Core.Self
 	g.Meta.Epoch = n.cfg.Core.Epoch

@@ -92,7 +92,6 @@ type Node struct {
 	clock    Clock
 	core     *cluster.Core // Only the driver accesses core.
 	inbox    *inbox
-	deltas   deltaDecoder
 	view     atomic.Pointer[cluster.View]
 	watchers watchers
 	samples  samples
@@ -118,6 +117,8 @@ type Node struct {
 	wake  func()
 	// calls carries functions that must run on the driver goroutine.
 	calls chan func(context.Context)
+	// reportRequests carries channels on which the driver sends the current Report. Each must have room for it.
+	reportRequests chan chan<- cluster.Report
 	// done is closed when the driver has returned.
 	done chan struct{}
 	// membershipLock holds a token while the node joins or leaves a cluster.
@@ -154,6 +155,7 @@ func New(cfg Config) (*Node, error) {
 		pendingStart:     cfg.Started,
 		awake:            make(chan struct{}),
 		calls:            make(chan func(context.Context)),
+		reportRequests:   make(chan chan<- cluster.Report),
 		done:             make(chan struct{}),
 		membershipLock:   make(chan struct{}, 1),
 		pendingReplies:   map[uint64]chan cluster.Reply{},
@@ -323,15 +325,21 @@ func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
 
 // snapshot returns this node's encoded Report for a peer that follows its log. It is the gossip.SnapshotFunc.
 func (n *Node) snapshot(ctx context.Context) (uint64, json.RawMessage, error) {
-	var report cluster.Report
-	if err := n.runOnDriver(ctx, func(context.Context) { report = n.core.Report() }); err != nil {
-		return 0, nil, err
+	// Unlike runOnDriver, this request does not end a batch of events. A starting node gets one from every peer.
+	reply := make(chan cluster.Report, 1)
+	select {
+	case n.reportRequests <- reply:
+	case <-ctx.Done():
+		return 0, nil, ctx.Err()
+	case <-n.done:
+		return 0, nil, ErrShuttingDown
 	}
+	report := <-reply
 	// The report gets the current time, because the last tick may be old if the daemon was suspended.
 	now := time.Now()
 	report.Tick.Wall, report.Tick.Mono = Wall(now), n.clock.Mono(now)
 	report.Replicas = n.sealSecrets(report.Replicas)
-	data, err := json.Marshal(report)
+	data, err := encodeReport(report)
 	return report.Seq, data, err
 }
 
@@ -388,8 +396,8 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 	case gossip.NameFree:
 		n.inbox.put(cluster.NameTaken{})
 	case gossip.StreamSnapshot:
-		var report cluster.Report
-		if err := json.Unmarshal(ev.Data, &report); err != nil {
+		report, err := decodeReport(ev.Data)
+		if err != nil {
 			n.cfg.Logger.Error("cannot read the state report of another node", "peer", ev.Name, "error", err)
 			return
 		}
@@ -402,8 +410,8 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 		n.openSecrets(ev.Name, report.Replicas)
 		n.inbox.put(cluster.PeerReport{Report: report})
 	case gossip.StreamEntry:
-		delta, err := n.deltas.decode(ev.Data)
-		if err != nil {
+		var delta cluster.Delta
+		if err := json.Unmarshal(ev.Data, &delta); err != nil {
 			n.cfg.Logger.Error("cannot read a state update from another node", "peer", ev.Name, "error", err)
 			s.members.Resync(ev.Name)
 			return

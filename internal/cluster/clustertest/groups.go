@@ -98,6 +98,7 @@ func (n *Node) add(members []*child) {
 // forgetStart records that no start sequence waits for a removed process, even if its start command is still in
 // transit.
 func (n *Node) forgetStart(on *Node, ns process.Namespec) {
+	delete(n.ordered, placement{Namespec: ns, on: on.id.Identifier})
 	delete(n.started, placement{Namespec: ns, on: on.id.Identifier})
 }
 

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -16,7 +17,23 @@ const (
 )
 
 // messageCounts counts the messages on the streams between all nodes.
-type messageCounts struct{ ticks, others int }
+type messageCounts struct {
+	ticks, others int
+	// bytes is the size of the messages other than ticks. It is counted only with countsBytes, which is slow.
+	bytes       int
+	countsBytes bool
+}
+
+func (c *messageCounts) addBytes(message any) {
+	if !c.countsBytes {
+		return
+	}
+	data, err := json.Marshal(message)
+	if err != nil {
+		panic(err)
+	}
+	c.bytes += len(data)
+}
 
 // gossip makes every node detect the changes in connectivity, each after its own random delay.
 func (w *World) gossip() {
@@ -84,6 +101,7 @@ func (n *Node) openStream(peer *Node) {
 	n.streams[peer.index] = stream
 	report := peer.core.Report()
 	report.Tick.Wall, report.Tick.Mono = peer.wall(), peer.mono()
+	w.sent.addBytes(&report)
 	n.receive(peer, stream, false, func() { n.step(cluster.PeerReport{Report: report}) })
 }
 
@@ -187,6 +205,9 @@ func (n *Node) applyEffect(e cluster.Effect) {
 			// tests that case.
 			if c.missed {
 				continue
+			}
+			if !tick {
+				w.sent.addBytes(&d)
 			}
 			stream := peer.streams[n.index]
 			peer.receive(n, stream, tick, func() {

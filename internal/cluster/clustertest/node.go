@@ -168,7 +168,7 @@ func (n *Node) Start() {
 	cfg.Clock = new(hlc.Clock)
 	n.core = cluster.New(n.clock(), cfg)
 	n.cfg = cfg
-	n.modes = cluster.Modes{Term: n.term}
+	n.modes = n.core.Report().Modes
 	n.started = map[placement]bool{}
 	w.logf(n, "starts")
 	n.scheduleJobs()
@@ -235,7 +235,7 @@ func (n *Node) SetAvailability(s cluster.Availability) {
 	n.availability = s
 	if s >= cluster.Withdrawn {
 		// A departed node publishes nothing, so read its state from its view.
-		n.modes = n.core.View().Self.Modes
+		n.modes = n.core.Report().Modes
 		n.closeStreams()
 		clear(n.streams)
 		clear(n.sees)

@@ -53,9 +53,9 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault:     "a node that leaves withdraws its pending starts",
-			File:      "internal/cluster/core.go",
-			Fix:       "if c.self.availability.isMember() {\n\t\t\tc.share(d)",
-			Without:   "{\n\t\t\tc.share(d)",
+			File:      "internal/cluster/sharemodes.go",
+			Fix:       "if c.self.availability.isMember() {",
+			Without:   "{",
 			Violation: "was to be started again when the Master was lost",
 		},
 		{

@@ -56,7 +56,7 @@
 //   - loop.go merges the reports of memberlist (delegate.go) and of the streams (follower.go) into events.
 //   - contact.go, probe.go, echo.go, heartbeat.go, witness.go and cutlink.go detect failures.
 //   - name.go handles duplicate node names.
-//   - log.go, snapshot.go, line.go and serve.go publish this node's log.
+//   - log.go, snapshot.go, line.go and serve.go publish this node's log, and translate.go adapts it to older peers.
 //   - joincheck.go, rejoin.go and multicast.go find and join peers.
 //   - address.go, addresschange.go and hostaddresses.go choose the advertised address and keep it current.
 //   - transport.go and packet.go carry memberlist's traffic over TCP.

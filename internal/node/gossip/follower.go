@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 )
 
 const (
-	// silenceTimeout is how long a stream may deliver no data before the follower reopens it.
+	// silenceTimeout is how long a stream in a small cluster may deliver no data before the follower reopens it.
 	silenceTimeout = 3 * keepAlive
 	// responseTimeout limits the wait for the response headers in a small cluster.
 	responseTimeout = 10 * time.Second
@@ -77,6 +78,10 @@ type follower struct {
 	heardAt *timestamp
 	// monitor is nil if Config.NodeTimeout is 0.
 	monitor *heartbeatMonitor
+	// scaleTimeout is Config.scaleTimeout.
+	scaleTimeout func(time.Duration) time.Duration
+	// isRequesting is true from the request for the stream until the stream fails or ends.
+	isRequesting atomic.Bool
 
 	// epoch and next are the position in the peer's log: the peer's epoch and the number of the next entry. If
 	// epoch is empty, the follower needs a snapshot first.
@@ -98,6 +103,7 @@ func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- 
 		epoch:      epoch,
 		next:       next,
 	}
+	f.scaleTimeout = cfg.scaleTimeout
 	f.newClient = func() *http.Client { return cfg.newClient(addr) }
 	return f
 }
@@ -194,6 +200,8 @@ func (f *follower) isPortClosed(ctx context.Context) bool {
 func (f *follower) follow(ctx context.Context) (up bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	f.isRequesting.Store(true)
+	defer f.isRequesting.Store(false)
 	resp, err := f.open(ctx)
 	if err != nil {
 		return false, err
@@ -238,10 +246,11 @@ func (r progressReader) Read(p []byte) (int, error) {
 // maxSilence returns how long a stream may be silent before it is reopened. The result leaves the heartbeat
 // monitor enough time to expire first.
 func (f *follower) maxSilence() time.Duration {
+	limit := f.scaleTimeout(silenceTimeout)
 	if f.monitor == nil {
-		return silenceTimeout
+		return limit
 	}
-	return max(silenceTimeout, 2*f.monitor.timeout)
+	return max(limit, 2*f.monitor.timeout)
 }
 
 // monitorStream returns the reader of a stream, and cancels the stream if its heartbeats stop before ctx ends.
@@ -263,7 +272,7 @@ func (f *follower) monitorStream(ctx context.Context, resp *http.Response, cance
 
 // open requests the peer's log stream and verifies the response.
 func (f *follower) open(ctx context.Context) (*http.Response, error) {
-	q := url.Values{"run": {f.localEpoch}}
+	q := url.Values{"run": {f.localEpoch}, compactParam: {"1"}}
 	if f.epoch != "" {
 		q.Set("epoch", f.epoch)
 		q.Set("from", strconv.FormatUint(f.next, 10))

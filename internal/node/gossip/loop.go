@@ -96,6 +96,13 @@ type peer struct {
 	followsUs bool
 }
 
+// awaitsSnapshot reports whether a snapshot has been requested from the peer. A new request would discard the work that
+// a slow peer has already done.
+func (p *peer) awaitsSnapshot() bool {
+	isRequested := p.isStreamUp || p.follower != nil && p.follower.isRequesting.Load()
+	return isRequested && p.epoch == ""
+}
+
 func newLoop(ctx context.Context, cfg *Config, remember func(name, addr string)) *loop {
 	l := &loop{
 		cfg:      cfg,
@@ -120,6 +127,7 @@ func (l *loop) run() {
 			for _, message := range l.inbox.drain() {
 				l.handle(message)
 			}
+			l.publishMembers()
 			l.requestBroadcast()
 		case r := <-l.streams:
 			if p := l.peers[r.from.name]; p != nil && p.follower == r.from {
@@ -137,7 +145,6 @@ func (l *loop) notify(e Event) {
 
 // handle processes one message from the inbox.
 func (l *loop) handle(message any) {
-	defer l.publishMembers()
 	switch w := message.(type) {
 	case memberJoined:
 		if old := l.peers[w.name]; old != nil && old.DeclaredAlive() {
@@ -189,8 +196,7 @@ func (l *loop) handle(message any) {
 	case checkName:
 		l.checkName()
 	case resync:
-		// If the stream is up but has no position yet, a snapshot is already on its way.
-		if p := l.peers[w.name]; p != nil && !(p.isStreamUp && p.epoch == "") {
+		if p := l.peers[w.name]; p != nil && !p.awaitsSnapshot() {
 			p.epoch = ""
 			l.follow(p)
 		}

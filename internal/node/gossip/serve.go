@@ -25,6 +25,9 @@ const (
 	// writeTimeout is how long a reader may take to accept one write before it is disconnected. The reader then
 	// resumes or restarts from a snapshot.
 	writeTimeout = 30 * time.Second
+	// snapshotTimeout is how long a stream waits for a busy node to take a snapshot. A new stream would have to wait
+	// again, so the timeout only frees the streams of a node that hangs.
+	snapshotTimeout = 4 * writeTimeout
 	// maxWriteSize is the most bytes that a stream sends in one write.
 	maxWriteSize = 64 << 10
 	// snapshotTries is how many snapshots in a row a reader may fall behind before it is disconnected.
@@ -59,7 +62,8 @@ func newLogServer(log *Log, keyring *Keyring, allow func(string) bool, logger *s
 // snapshot. A node that has said goodbye responds with 410.
 //
 // With joinCheckParam, the response only states whether the sender may join. With heartbeatParam, an idle
-// stream carries a blank line at the requested interval.
+// stream carries a blank line at the requested interval. Without compactParam, the stream is translated, and always
+// starts with a snapshot.
 func (e *logServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		w.Header().Set("Allow", http.MethodGet)
@@ -98,7 +102,11 @@ func (e *logServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set(headerEpoch, e.log.Epoch)
-	err := s.run(ctx, !e.log.canResume(q.Get("epoch"), next))
+	if e.log.NewTranslator != nil && !q.Has(compactParam) {
+		s.translator = e.log.NewTranslator()
+	}
+	needsSnapshot := s.translator != nil || !e.log.canResume(q.Get("epoch"), next)
+	err := s.run(ctx, needsSnapshot)
 	e.logger.Debug("event stream ended", "peer", from, "next", s.next.Load(), "error", err)
 }
 
@@ -159,6 +167,8 @@ type stream struct {
 
 	// heartbeat is the heartbeat interval that the reader has requested, or 0 for none.
 	heartbeat time.Duration
+	// translator is nil unless the reader has an older release.
+	translator Translator
 }
 
 func (s *stream) run(ctx context.Context, snapshot bool) error {
@@ -188,7 +198,7 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 			continue
 		}
 		if len(p.lines) > 0 {
-			if err := s.write(bytes.Join(p.lines, nil)); err != nil {
+			if err := s.writeLines(p.lines...); err != nil {
 				return err
 			}
 			tries = 0
@@ -212,7 +222,7 @@ func (s *stream) run(ctx context.Context, snapshot bool) error {
 }
 
 func (s *stream) writeSnapshot(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, snapshotTimeout)
 	defer cancel()
 	stopHeartbeats := s.startHeartbeats()
 	snap, err := s.log.snapshots.get(ctx, s.log.Head())
@@ -221,24 +231,39 @@ func (s *stream) writeSnapshot(ctx context.Context) error {
 		return err
 	}
 	s.next.Store(snap.seq + 1)
-	return s.write(snap.line)
+	return s.writeLines(snap.line)
 }
 
-// startHeartbeats sends heartbeats while the stream waits for a busy node. The caller must not write to the stream
+// writeLines sends encoded snapshots or entries in the form that the reader understands.
+func (s *stream) writeLines(lines ...[]byte) error {
+	if s.translator == nil {
+		return s.write(bytes.Join(lines, nil))
+	}
+	for _, encoded := range lines {
+		translated, err := translateLine(s.translator, encoded)
+		if err != nil {
+			return err
+		}
+		if err := s.write(translated); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startHeartbeats keeps the stream alive while it waits for a busy node. The caller must not write to the stream
 // until stop has returned.
 func (s *stream) startHeartbeats() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var sender sync.WaitGroup
-	if s.heartbeat > 0 {
-		sender.Go(func() {
-			for {
-				wakeup.Sleep(ctx, s.heartbeat)
-				if ctx.Err() != nil || s.write([]byte("\n")) != nil {
-					return
-				}
+	sender.Go(func() {
+		for {
+			wakeup.Sleep(ctx, cmp.Or(s.heartbeat, keepAlive))
+			if ctx.Err() != nil || s.write([]byte("\n")) != nil {
+				return
 			}
-		})
-	}
+		}
+	})
 	return func() {
 		cancel()
 		sender.Wait()

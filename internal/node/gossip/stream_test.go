@@ -591,3 +591,14 @@ func FuzzStream(f *testing.F) {
 func verifiedEvents(log *Log, keyring *Keyring, allow func(string) bool) http.Handler {
 	return keyring.RequireSignature(newLogServer(log, keyring, allow, discard()), discard())
 }
+
+func TestStreamWaitsForSlowSnapshot(t *testing.T) {
+	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
+		s.node.log.snapshots.take = func(ctx context.Context) (uint64, json.RawMessage, error) {
+			time.Sleep(time.Minute)
+			return 0, json.RawMessage("1"), ctx.Err()
+		}
+		s.follow(s.trust(), "", 0)
+		s.expect("up A", "snapshot A 0")
+	})
+}
