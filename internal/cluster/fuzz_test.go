@@ -262,14 +262,19 @@ func checkView(t *testing.T, c *Core) {
 			t.Fatalf("%s sees %d and %d, counted %d and %d", n, n.seenRunning, n.seenUnstable, running, wavering)
 		}
 	}
+	checkLookups(t, c.View())
 	for i, shown := range c.View().Instances {
-		if fresh := c.nodes[i].buildView(); !reflect.DeepEqual(shown, fresh) {
+		fresh := c.nodes[i].buildView()
+		fresh.index = shown.index
+		if !reflect.DeepEqual(shown, fresh) {
 			t.Fatalf("%s is shown as %+v, is %+v", c.nodes[i], shown, fresh)
 		}
 	}
 	for _, app := range c.apps {
 		for i, shown := range app.view.Processes {
-			if fresh := c.buildProcessView(app.procs[i]); !reflect.DeepEqual(shown, fresh) {
+			fresh := c.buildProcessView(app.procs[i])
+			fresh.index = shown.index
+			if !reflect.DeepEqual(shown, fresh) || shown.Desired != c.isDesired(app.procs[i]) {
 				t.Fatalf("%s is shown as %+v, is %+v", shown.Namespec, shown, fresh)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
@@ -34,6 +35,7 @@ type View struct {
 	// from. That is the case with a stored list of members, and with supvisors_list without discovery.
 	MembersKnown bool
 
+	index      atomic.Value // index holds a *nodeIndex. See loadIndex.
 	rollingOut scope
 	data       map[string]appData
 	// rules and starting determine the rules of an application that has no process.
@@ -84,6 +86,9 @@ type InstanceView struct {
 	Ingress *IngressReport
 	// KnowsDataMarks is false if the node runs a release without sticky apps, or has not sent a report yet.
 	KnowsDataMarks bool
+
+	// index passes the index of one View on to the next. See Core.indexNodes.
+	index *nodeIndex
 }
 
 // ApplicationView is one application with its processes, sorted by name.
@@ -131,6 +136,9 @@ type ProcessView struct {
 	blocks   bool // blocks is true if later processes of the start sequence must wait for this one.
 	isDone   bool // isDone is true for a wait_exit program that has finished for the cluster.
 	runsOnce bool // runsOnce is true for a manual task that no roll-out may start.
+
+	// index describes the nodes at the time when Infos was built. It is nil in a view that does not come from a Core.
+	index *nodeIndex
 }
 
 // Explanation returns Reason and Detail as one message.
@@ -171,9 +179,12 @@ func (c *Core) View() *View {
 		rules:        c.cfg.Rules,
 		starting:     c.cfg.Starting,
 	}
+	index := c.indexNodes()
+	v.index.Store(index)
 	for i, n := range c.nodes {
 		if n.view == nil {
 			n.view = n.buildView()
+			n.view.index = index
 		}
 		v.Instances[i] = n.view
 	}
@@ -181,7 +192,7 @@ func (c *Core) View() *View {
 	v.RefusesSettings = c.settings.refusesSettings()
 	for i, app := range c.apps {
 		if app.view == nil {
-			app.view = c.buildApplicationView(app)
+			app.view = c.buildApplicationView(app, index)
 		}
 		v.Applications[i] = app.view
 	}
@@ -220,7 +231,7 @@ func (n *node) buildView() *InstanceView {
 	}
 }
 
-func (c *Core) buildApplicationView(a *application) *ApplicationView {
+func (c *Core) buildApplicationView(a *application, index *nodeIndex) *ApplicationView {
 	v := &ApplicationView{
 		Name:        a.name,
 		Rules:       a.rules,
@@ -250,6 +261,7 @@ func (c *Core) buildApplicationView(a *application) *ApplicationView {
 	for i, p := range a.procs {
 		if p.view == nil {
 			p.view = c.buildProcessView(p)
+			p.view.index = index
 		}
 		v.Processes[i] = p.view
 	}
@@ -271,13 +283,12 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 	}
 	v.Duplicates = mapSlice(p.duplicates, identifierOf)
 	intent := c.intentOf(p)
-	v.Desired = c.isDesired(p)
 	v.StoppedByUser = intent == IntentStop
 	v.deferred = intent == IntentDeferred
 	v.blocks = c.blocksSequence(p)
 	v.isDone = c.isDone(p)
 	v.runsOnce = p.runsOnce()
-	v.IsManualTask = p.isManualTask()
+	v.IsManualTask = v.runsOnce && p.isManualTask()
 	switch ids := p.rules.Identifiers; {
 	case p.assigned != nil:
 		v.Identifiers = []string{p.assigned.id.Identifier}
@@ -302,22 +313,16 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 		v.Running[i] = n.id.Identifier
 	}
 	// Iterate over c.nodes and not over the map, so that Infos is in configuration order.
+	mayBeDisabled := false
 	for _, n := range c.nodes {
 		if info := p.infos[n]; info != nil {
 			v.Infos = append(v.Infos, ProcessAt{Identifier: n.id.Identifier, Info: info})
+			mayBeDisabled = mayBeDisabled || info.Disabled
 		}
 	}
+	// This equals c.isDesired(p), which would visit all nodes twice more.
+	v.Desired = intent.wantsRun() && !v.isDone && (!mayBeDisabled || !c.isDisabled(p))
 	return v
-}
-
-// At returns the status of the process on the given node, or nil if that node does not have the process.
-func (p *ProcessView) At(identifier string) *ProcessInfo {
-	for _, at := range p.Infos {
-		if at.Identifier == identifier {
-			return at.Info
-		}
-	}
-	return nil
 }
 
 // Status returns the status of the process as its dependents see it. A process that no node can run counts as
@@ -391,25 +396,13 @@ func (v *View) OtherNodeRunning(ns process.Namespec) string {
 	return p.Running[i]
 }
 
-// Instance returns a node by its identifier, nil when it is unknown.
-func (v *View) Instance(identifier string) *InstanceView {
-	for _, n := range v.Instances {
-		if n.Identifier == identifier {
-			return n
-		}
-	}
-	return nil
-}
-
 // Resolve returns the nodes that an identifier, a nick or a stereotype names, or nil if the name is unknown.
 func (v *View) Resolve(name string) []*InstanceView {
 	if n := v.Instance(name); n != nil {
 		return []*InstanceView{n}
 	}
-	for _, n := range v.Instances {
-		if n.Nick == name {
-			return []*InstanceView{n}
-		}
+	if nodes := v.InstancesWithNick(name); len(nodes) > 0 {
+		return []*InstanceView{nodes[0]}
 	}
 	var list []*InstanceView
 	for _, n := range v.Instances {

@@ -14,6 +14,9 @@ func (v *View) DataPlacement(app string) sticky.Placement { return v.data[app].p
 // DataMarks returns the marks of the reachable nodes for an app, by nick. The caller must not modify the map.
 func (v *View) DataMarks(app string) map[string]sticky.Mark { return v.data[app].marks }
 
+// HasDataMarks reports whether any node has a mark for any app.
+func (v *View) HasDataMarks() bool { return len(v.data) > 0 }
+
 // AppsWithDataMarks returns the sorted names of the apps for which any node has a mark.
 func (v *View) AppsWithDataMarks() []string { return sortedKeys(v.data) }
 

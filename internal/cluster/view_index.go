@@ -1,0 +1,115 @@
+package cluster
+
+// A nodeIndex maps the names of nodes to their positions in View.Instances. It is immutable, and consecutive Views
+// share it until a node is added, removed or renamed.
+type nodeIndex struct {
+	// names lists the nodes in the order of their positions.
+	names        []nodeNames
+	byIdentifier map[string]int
+	byNick       map[string][]int
+}
+
+type nodeNames struct{ identifier, nick string }
+
+func namesOfNode(id *Identity) nodeNames { return nodeNames{identifier: id.Identifier, nick: id.Nick} }
+
+func newNodeIndex(names []nodeNames) *nodeIndex {
+	index := &nodeIndex{
+		names:        names,
+		byIdentifier: make(map[string]int, len(names)),
+		byNick:       make(map[string][]int, len(names)),
+	}
+	for i, n := range names {
+		index.byIdentifier[n.identifier] = i
+		index.byNick[n.nick] = append(index.byNick[n.nick], i)
+	}
+	return index
+}
+
+// indexNodes returns the index for the next View. It reuses the index of the cached node views if that is still right.
+// Otherwise it discards those views, so that all cached views always have the same index.
+func (c *Core) indexNodes() *nodeIndex {
+	if index := c.cachedIndex(); index != nil && index.describes(c.nodes) {
+		return index
+	}
+	for _, n := range c.nodes {
+		c.touchNode(n)
+	}
+	return newNodeIndex(mapSlice(c.nodes, func(n *node) nodeNames { return namesOfNode(&n.id) }))
+}
+
+// cachedIndex returns the index of the previous View, or nil if all nodes have changed since then.
+func (c *Core) cachedIndex() *nodeIndex {
+	for _, n := range c.nodes {
+		if n.view != nil {
+			return n.view.index
+		}
+	}
+	return nil
+}
+
+// describes reports whether the index is right for the nodes. Only a node without a cached view can be new or renamed.
+func (x *nodeIndex) describes(nodes []*node) bool {
+	if len(x.names) != len(nodes) {
+		return false
+	}
+	for i, n := range nodes {
+		if n.view == nil && x.names[i] != namesOfNode(&n.id) {
+			return false
+		}
+	}
+	return true
+}
+
+// loadIndex returns the index of v.Instances. A View that does not come from a Core gets its index at the first lookup,
+// and a new one if its creator adds or removes nodes afterwards.
+func (v *View) loadIndex() *nodeIndex {
+	index, _ := v.index.Load().(*nodeIndex)
+	if index == nil || len(index.names) != len(v.Instances) {
+		index = newNodeIndex(mapSlice(v.Instances, func(n *InstanceView) nodeNames { return namesOfNode(&n.Identity) }))
+		v.index.Store(index)
+	}
+	return index
+}
+
+// Instance returns a node by its identifier, or nil if it is unknown. It takes constant time.
+func (v *View) Instance(identifier string) *InstanceView {
+	if i, isKnown := v.loadIndex().byIdentifier[identifier]; isKnown {
+		return v.Instances[i]
+	}
+	return nil
+}
+
+// InstancesWithNick returns the nodes that have a nick, in constant time. There can be several, for example if a new
+// host has taken the nick of an isolated one. The caller must not modify the slice.
+func (v *View) InstancesWithNick(nick string) []*InstanceView {
+	positions := v.loadIndex().byNick[nick]
+	if len(positions) == 1 { // The usual case needs no allocation.
+		return v.Instances[positions[0]:][:1:1]
+	}
+	return mapSlice(positions, func(i int) *InstanceView { return v.Instances[i] })
+}
+
+// At returns the status of the process on the given node, or nil if that node does not have the process.
+func (p *ProcessView) At(identifier string) *ProcessInfo {
+	for _, at := range p.narrowInfos(identifier) {
+		if at.Identifier == identifier {
+			return at.Info
+		}
+	}
+	return nil
+}
+
+// narrowInfos returns the part of p.Infos that can have the entry of a node. Infos has the order of the nodes, so each
+// node without the process moves the entry forward by at most one place. If all nodes have it, one entry remains.
+func (p *ProcessView) narrowInfos(identifier string) []ProcessAt {
+	if p.index == nil {
+		return p.Infos
+	}
+	position, isKnown := p.index.byIdentifier[identifier]
+	if !isKnown {
+		return nil
+	}
+	gaps := len(p.index.names) - len(p.Infos)
+	return p.Infos[max(position-gaps, 0):min(position+1, len(p.Infos))]
+}
