@@ -30,8 +30,9 @@ func LossesIn(v *cluster.View) Losses {
 // does not report its losses.
 func FlappingNodes(v *cluster.View, reported map[string]Losses, now time.Time) (found []Problem) {
 	r := lossReports{view: v, own: LossesIn(v), others: reported}
+	wasLost := r.findLostNodes()
 	for _, i := range v.Instances {
-		if i.State != cluster.InstanceRunning || i.KeepUnmovable {
+		if !wasLost[i.Identifier] || i.State != cluster.InstanceRunning || i.KeepUnmovable {
 			continue
 		}
 		p, isFlapping := r.judgeNode(i, now)
@@ -55,6 +56,18 @@ func (r lossReports) seenBy(i *cluster.InstanceView) (losses Losses, hasResponde
 	}
 	losses, hasResponded = r.others[i.Identifier]
 	return losses, hasResponded
+}
+
+// findLostNodes returns the identifiers of the nodes that any node has lost.
+func (r lossReports) findLostNodes() map[string]bool {
+	wasLost := map[string]bool{}
+	for _, i := range r.view.Instances {
+		losses, _ := r.seenBy(i)
+		for identifier := range losses {
+			wasLost[identifier] = true
+		}
+	}
+	return wasLost
 }
 
 // judgeNode returns the problem of the node i, if that node or the only link to it is flapping.

@@ -165,10 +165,8 @@ func latestOutcome(job *cluster.ProcessView, copies []cluster.ProcessAt) []clust
 
 // findIdentifier returns the identifier of the node with a nick, or "".
 func findIdentifier(v *cluster.View, nick string) string {
-	for _, n := range v.Instances {
-		if n.Nick == nick {
-			return n.Identifier
-		}
+	if nodes := v.InstancesWithNick(nick); len(nodes) > 0 {
+		return nodes[0].Identifier
 	}
 	return ""
 }

@@ -86,6 +86,12 @@ func (p *Part) findKeeper(app string) *keeper {
 	return p.keepers[app]
 }
 
+func (p *Part) hasKeepers() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.keepers) > 0
+}
+
 func (p *Part) allKeepers() []*keeper {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -146,20 +146,29 @@ func (p *Part) Run(ctx context.Context) {
 				loaded = now
 				p.followApps(loaded.Apps)
 			}
-			// A node may return without the copies that it kept.
-			nodesDiffer := !slices.Equal(listKeepingNodes(v), listKeepingNodes(previous))
-			if nodesDiffer {
-				for _, k := range p.allKeepers() {
-					k.activity.wake()
-				}
-			}
-			for _, app := range v.AppsWithDataMarks() {
-				if nodesDiffer || v.DataPlacement(app) != previous.DataPlacement(app) ||
-					!maps.Equal(v.DataMarks(app), previous.DataMarks(app)) {
-					p.wakeKeeper(app)
-				}
-			}
+			p.followView(previous, v)
 			previous = v
+		}
+	}
+}
+
+// followView wakes the keepers that the change between two views concerns. A keeper that starts later needs no earlier
+// change, because it begins with the view of that time.
+func (p *Part) followView(previous, v *cluster.View) {
+	if !v.HasDataMarks() && !p.hasKeepers() {
+		return
+	}
+	// A node may return without the copies that it kept.
+	nodesDiffer := !slices.Equal(listKeepingNodes(v), listKeepingNodes(previous))
+	if nodesDiffer {
+		for _, k := range p.allKeepers() {
+			k.activity.wake()
+		}
+	}
+	for _, app := range v.AppsWithDataMarks() {
+		if nodesDiffer || v.DataPlacement(app) != previous.DataPlacement(app) ||
+			!maps.Equal(v.DataMarks(app), previous.DataMarks(app)) {
+			p.wakeKeeper(app)
 		}
 	}
 }

@@ -45,9 +45,9 @@ type peers struct {
 
 // findRunning returns the reachable node with a nick, or nil.
 func findRunning(v *cluster.View, nick string) *cluster.InstanceView {
-	for _, n := range v.Instances {
+	for _, n := range v.InstancesWithNick(nick) {
 		isUp := n == v.Self || n.State == cluster.InstanceRunning || n.State == cluster.InstanceChecked
-		if n.Nick == nick && n.NickOwner == "" && isUp {
+		if n.NickOwner == "" && isUp {
 			return n
 		}
 	}

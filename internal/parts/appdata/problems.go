@@ -125,8 +125,8 @@ func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 		what, remedy = "has lost the data or its mark", "put back the files that supervisorctl data "+app+" names"
 	}
 	isSeen, isMissedByMaster := false, v.Master() != nil
-	for _, n := range v.Instances {
-		if n.Nick == nick && n.NickOwner == "" {
+	for _, n := range v.InstancesWithNick(nick) {
+		if n.NickOwner == "" {
 			isSeen = !n.TickAt.IsZero() && n.DownReason.Kind != cluster.Present
 			isMissedByMaster = isMissedByMaster && v.Master().Modes.Instances[n.Identifier] != cluster.InstanceRunning
 		}
@@ -155,7 +155,7 @@ func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 
 // isBehindCutLink reports whether the Master reaches a node that the local node does not.
 func isBehindCutLink(v *cluster.View, nick string) bool {
-	return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool { return n.Nick == nick && v.IsHidden(n) })
+	return slices.ContainsFunc(v.InstancesWithNick(nick), v.IsHidden)
 }
 
 // adviseOnLoss says how to continue without the data node.

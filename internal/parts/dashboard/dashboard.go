@@ -292,8 +292,8 @@ func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) 
 		c.Cluster = is
 	}
 	known := before.Applications
-	for i, n := range v.Instances {
-		was := previousInstance(before, i, n)
+	for _, n := range v.Instances {
+		was := before.Instance(n.Identifier)
 		if was != n {
 			c.Nodes = append(c.Nodes, s.node(n))
 		}
@@ -313,15 +313,6 @@ func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) 
 		}
 	}
 	return c, c.Cluster != nil || len(c.Nodes)+len(c.Applications)+len(c.Gone) > 0
-}
-
-// previousInstance returns the entry of node n in the View before. It tries index i first, since nodes rarely
-// change position.
-func previousInstance(before *cluster.View, i int, n *cluster.InstanceView) *cluster.InstanceView {
-	if i < len(before.Instances) && (before.Instances[i] == n || before.Instances[i].Identifier == n.Identifier) {
-		return before.Instances[i]
-	}
-	return before.Instance(n.Identifier)
 }
 
 // state returns clustered in a cluster, and the supervisor's state in standalone mode.
@@ -376,10 +367,11 @@ func (d *Dashboard) identifier(name string) (string, bool) {
 	if name == "" {
 		return v.Self.Identifier, true
 	}
-	for _, n := range v.Instances {
-		if n.Identifier == name || n.Nick == name {
-			return n.Identifier, true
-		}
+	if v.Instance(name) != nil {
+		return name, true
+	}
+	if nodes := v.InstancesWithNick(name); len(nodes) > 0 {
+		return nodes[0].Identifier, true
 	}
 	return "", false
 }

@@ -27,6 +27,8 @@ type history struct {
 	nodes   map[string]nodePast
 	apps    map[string]appPast
 	starts  map[process.Namespec]int
+	// lastNodes holds the nodes of the previous View.
+	lastNodes []*cluster.InstanceView
 	// crashed holds the processes whose last exit was unexpected. An automatic restart does not clear the
 	// entry, but a requested stop or start does.
 	crashed map[process.Namespec]bool
@@ -118,11 +120,7 @@ func (h *history) dropRecorded() {
 func (h *history) update(v *cluster.View, now float64) (n additions) {
 	t := &historyUpdate{history: h, added: &n, view: v, now: now}
 	facts := v.UnreadFacts(&h.read)
-	for _, i := range v.Instances {
-		if past, known := h.nodes[i.Identifier]; !known || past.state != i.State {
-			h.nodes[i.Identifier] = nodePast{state: i.State, since: now}
-		}
-	}
+	h.recordNodeStates(v, now)
 	if !h.hasView {
 		h.hasView = true
 		for _, app := range v.Applications {
@@ -143,6 +141,19 @@ func (h *history) update(v *cluster.View, now float64) (n additions) {
 	t.closeSequences()
 	h.forgetRemoved(v)
 	return n
+}
+
+// recordNodeStates records since when each node has its state. It reads only the nodes that have changed.
+func (h *history) recordNodeStates(v *cluster.View, now float64) {
+	for at, i := range v.Instances {
+		if at < len(h.lastNodes) && h.lastNodes[at] == i {
+			continue
+		}
+		if past, known := h.nodes[i.Identifier]; !known || past.state != i.State {
+			h.nodes[i.Identifier] = nodePast{state: i.State, since: now}
+		}
+	}
+	h.lastNodes = v.Instances
 }
 
 // forgetRemoved drops the processes that are not in the View. It waits until the maps have doubled, so that its cost
@@ -217,6 +228,7 @@ func (t *historyUpdate) recordFact(f cluster.Fact) {
 		}
 	case cluster.NodeForgotten:
 		delete(t.nodes, f.Node.Identifier)
+		t.lastNodes = nil // The node may be back already, and then needs a new entry.
 	case cluster.MasterChanged:
 		// The loss of the Master is already reported as a change of the cluster state.
 		if f.Node.Identifier == "" {

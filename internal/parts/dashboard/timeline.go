@@ -167,17 +167,14 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 	if r.Kind == records.Process {
 		e.State = r.State
 	}
-	for _, n := range v.Instances {
-		// The name in the record may refer to a node rather than a process.
-		if n.Nick == r.Name && r.Kind != records.Process && v.Application(r.Name) == nil {
-			e.Node = n.Identifier
-			e.App = ""
-			e.Process = ""
-			break
-		}
-		if n.Nick == r.Node {
-			e.Node = n.Identifier
-		}
+	// The name in the record may refer to a node rather than a process.
+	named := v.InstancesWithNick(r.Name)
+	if len(named) > 0 && r.Kind != records.Process && v.Application(r.Name) == nil {
+		e.Node = named[0].Identifier
+		e.App = ""
+		e.Process = ""
+	} else if authors := v.InstancesWithNick(r.Node); len(authors) > 0 {
+		e.Node = authors[len(authors)-1].Identifier
 	}
 	return e
 }

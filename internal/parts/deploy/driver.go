@@ -221,21 +221,31 @@ func (d *driver) followCluster() {
 	defer stopWatching()
 	timeout := time.NewTimer(peerStartupWait)
 	defer timeout.Stop()
-	for seen, now := (members{master: "?"}), d.members(d.view()); ; {
-		if now.master != seen.master || !slices.Equal(now.up, seen.up) {
-			d.dispatch(func(c *rollout.Core) { c.SetMembers(now.master, now.up) })
-		}
-		d.forgetNodes(seen, now)
-		seen = now
+	previous := d.view()
+	seen := d.reportMembers(members{master: "?"}, previous)
+	for {
 		select {
 		case v := <-views:
-			now = d.members(v)
+			if !haveSameMembers(previous, v) {
+				seen = d.reportMembers(seen, v)
+			}
+			previous = v
 		case <-timeout.C:
 			d.dispatch((*rollout.Core).StopWaiting)
 		case <-d.ctx.Done():
 			return
 		}
 	}
+}
+
+// reportMembers returns the members in a view, and passes them to the core if they differ from those seen before.
+func (d *driver) reportMembers(seen members, v *cluster.View) members {
+	now := d.members(v)
+	if now.master != seen.master || !slices.Equal(now.up, seen.up) {
+		d.dispatch(func(c *rollout.Core) { c.SetMembers(now.master, now.up) })
+	}
+	d.forgetNodes(seen, now)
+	return now
 }
 
 func (d *driver) servePeers() {

@@ -172,10 +172,8 @@ func (t *draftOrder) warnAboutRepeatedTasks(c clusterStatus, programs []*cluster
 
 // namesOf returns the names of a node that a nodes option can match.
 func (d *driver) namesOf(node string) []string {
-	for _, i := range d.deps.Scheduler.View().Instances {
-		if i.Nick == node {
-			return append([]string{node}, i.Stereotypes...)
-		}
+	if found := d.deps.Scheduler.View().InstancesWithNick(node); len(found) > 0 {
+		return append([]string{node}, found[0].Stereotypes...)
 	}
 	return []string{node}
 }

@@ -50,11 +50,12 @@ func (o *oldPages) retain(rollouts map[rollout.ID]bool) {
 
 // forgetNodes removes the reports of former cluster members from the roll-out core.
 func (d *driver) forgetNodes(before, now members) {
-	if slices.Equal(before.up, now.up) && slices.Equal(before.down, now.down) {
-		return
+	isMember := map[string]bool{}
+	for _, node := range slices.Concat(now.up, now.down) {
+		isMember[node] = true
 	}
 	for _, node := range slices.Concat(before.up, before.down) {
-		if !slices.Contains(now.up, node) && !slices.Contains(now.down, node) {
+		if !isMember[node] {
 			d.dispatch(func(c *rollout.Core) { c.ForgetNode(node) })
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -81,8 +82,8 @@ func (c peerClient) members(v *cluster.View) (m members) {
 	for _, i := range v.Instances {
 		m.names = append(append(m.names, i.Nick), i.Stereotypes...)
 		switch {
-		case i == v.Self, i.Availability == cluster.Gone, i.DownReason.Kind == cluster.WasRevoked, i.NickOwner != "":
-		case i.State == cluster.InstanceRunning && !v.CannotAnswer(i) || i.State == cluster.InstanceChecked:
+		case !isPeer(v, i):
+		case isPeerUp(v, i):
 			m.up = append(m.up, i.Nick)
 		default:
 			m.down = append(m.down, i.Nick)
@@ -91,11 +92,34 @@ func (c peerClient) members(v *cluster.View) (m members) {
 	return m
 }
 
+// isPeer reports whether a node is another member of the cluster.
+func isPeer(v *cluster.View, i *cluster.InstanceView) bool {
+	return i != v.Self && i.Availability != cluster.Gone && i.DownReason.Kind != cluster.WasRevoked && i.NickOwner == ""
+}
+
+func isPeerUp(v *cluster.View, i *cluster.InstanceView) bool {
+	return i.State == cluster.InstanceRunning && !v.CannotAnswer(i) || i.State == cluster.InstanceChecked
+}
+
+// haveSameMembers reports whether two views certainly agree on the Master and on the peers that are up and down. It
+// reads only the nodes that have changed.
+func haveSameMembers(a, b *cluster.View) bool {
+	isSelfSame := a.Self.Modes.Master == b.Self.Modes.Master && a.Self.Availability == b.Self.Availability &&
+		a.Self.Problem == b.Self.Problem
+	return isSelfSame && slices.EqualFunc(a.Instances, b.Instances, func(i, j *cluster.InstanceView) bool {
+		if i == j {
+			return true
+		}
+		hasSameNames := i.Identifier == j.Identifier && i.Nick == j.Nick
+		return hasSameNames && isPeer(a, i) == isPeer(b, j) && isPeerUp(a, i) == isPeerUp(b, j)
+	})
+}
+
 // identifier returns the Supvisors identifier (the address) of the node with a nickname, or "" if the node is
 // unknown.
 func (c peerClient) identifier(nick string) string {
-	for _, i := range c.view().Instances {
-		if i.Nick == nick && i.NickOwner == "" {
+	for _, i := range c.view().InstancesWithNick(nick) {
+		if i.NickOwner == "" {
 			return i.Identifier
 		}
 	}

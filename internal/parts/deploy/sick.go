@@ -67,8 +67,8 @@ func (d *driver) isSickAfter(t rollout.Task, err error) bool {
 }
 
 func isDrained(v *cluster.View, node string) bool {
-	return slices.ContainsFunc(v.Instances, func(i *cluster.InstanceView) bool {
-		return i.Nick == node && i.Availability == cluster.Draining
+	return slices.ContainsFunc(v.InstancesWithNick(node), func(i *cluster.InstanceView) bool {
+		return i.Availability == cluster.Draining
 	})
 }
 

@@ -59,12 +59,19 @@ func (c *certificates) run(ctx context.Context) {
 	defer work.Wait()
 	work.Go(func() { c.orderer.Run(ctx) })
 	work.Go(func() { c.interim.run(ctx) })
+	c.followEarlyViews(ctx)
+}
+
+// followEarlyViews refreshes the orderer for each view until the router is in charge, whose updates then do that.
+func (c *certificates) followEarlyViews(ctx context.Context) {
 	watch := c.store.deps.Scheduler.Watch(1)
 	defer watch.Close()
 	for {
 		select {
 		case <-watch.C:
 			c.orderer.Refresh()
+		case <-c.store.router.inCharge:
+			return
 		case <-ctx.Done():
 			return
 		}

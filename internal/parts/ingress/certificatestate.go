@@ -130,8 +130,11 @@ func (c clusterState) describeClaims() map[string]acme.Claim {
 
 // lacksIngress reports whether one of the nodes is up, but has not reported any domain.
 func (c clusterState) lacksIngress(nicks []string) bool {
-	return slices.ContainsFunc(c.Instances, func(node *cluster.InstanceView) bool {
+	isUpWithoutDomain := func(node *cluster.InstanceView) bool {
 		hasDomain := node.Ingress != nil && len(node.Ingress.Versions)+len(node.Ingress.HTTPS.Names) > 0
-		return !hasDomain && isConnected(c.View, node) && slices.Contains(nicks, node.Nick)
+		return !hasDomain && isConnected(c.View, node)
+	}
+	return slices.ContainsFunc(nicks, func(nick string) bool {
+		return slices.ContainsFunc(c.InstancesWithNick(nick), isUpWithoutDomain)
 	})
 }

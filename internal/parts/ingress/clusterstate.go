@@ -5,6 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
@@ -30,6 +31,12 @@ func (c clusterState) isChangingClaim(app, name string) bool {
 		return r.Subject == subject && !r.Phase.Ended() &&
 			rollout.HasClaim(r.Claims, name) != rollout.HasClaim(r.FromClaims, name)
 	})
+}
+
+// usesDomains reports whether any node has a program with a domain, or the cluster still keeps certificates.
+func usesDomains(v *cluster.View) bool {
+	hasWebPrograms := len(v.Programs) > 0 && len(clusterState{View: v}.webPrograms()) > 0
+	return hasWebPrograms || v.Settings.Mentions(settings.Certificates, settings.Secret)
 }
 
 // webPrograms returns the programs that have a domain in a version that some node offers or runs.

@@ -105,33 +105,22 @@ func (c clusterState) isReportedBehindCut(name process.Namespec) bool {
 	})
 }
 
-// programsBehindCut returns the value of IngressReport.BehindCut for the local node.
-func (c clusterState) programsBehindCut() (names []process.Namespec) {
-	isBehindCut := map[string]bool{}
-	for _, p := range c.webPrograms() {
-		for _, r := range runningReplicas(p) {
-			if _, isKnown := isBehindCut[r.Identifier]; !isKnown {
-				isBehindCut[r.Identifier] = c.isLostToPeer(c.Instance(r.Identifier))
-			}
-			if isBehindCut[r.Identifier] {
-				names = append(names, p.Name)
-				break
-			}
+// programsBehindCut returns the value of IngressReport.BehindCut for the local node: the programs with a replica on a
+// node that the local node reaches, and one of its other peers does not. It updates links as needed.
+func (c clusterState) programsBehindCut(links *peerLinks) (names []process.Namespec) {
+	programs := c.webPrograms()
+	if len(programs) == 0 {
+		return nil
+	}
+	links.update(c.View)
+	isBehindCut := func(r cluster.ReplicaView) bool {
+		node := c.Instance(r.Identifier)
+		return node != nil && isConnected(c.View, node) && links.isLostToPeer(node)
+	}
+	for _, p := range programs {
+		if slices.ContainsFunc(runningReplicas(p), isBehindCut) {
+			names = append(names, p.Name)
 		}
 	}
 	return names
-}
-
-// isLostToPeer reports whether the local node reaches a node that one of its other peers does not. The node may be nil.
-func (c clusterState) isLostToPeer(node *cluster.InstanceView) bool {
-	if node == nil || !isConnected(c.View, node) {
-		return false
-	}
-	return slices.ContainsFunc(c.Instances, func(peer *cluster.InstanceView) bool {
-		if peer == c.Self || peer == node || !isConnected(c.View, peer) {
-			return false
-		}
-		state := peer.Modes.Instances[node.Identifier]
-		return state != cluster.InstanceRunning && state != cluster.InstanceChecked
-	})
 }

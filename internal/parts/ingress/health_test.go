@@ -88,15 +88,15 @@ func TestNodeStaysUpForAppThatItServes(t *testing.T) {
 
 func TestNodeReportsProgramsBehindCut(t *testing.T) {
 	c := threeNodes()
-	if got := c.programsBehindCut(); got != nil {
+	if got := c.programsBehindCut(&peerLinks{}); got != nil {
 		t.Errorf("while all links work, the node reports %v", got)
 	}
 	c.Instance("n3").Modes.Instances["n2"] = cluster.InstanceStopped
-	if got := c.programsBehindCut(); !slices.Equal(got, []process.Namespec{shopWeb}) {
+	if got := c.programsBehindCut(&peerLinks{}); !slices.Equal(got, []process.Namespec{shopWeb}) {
 		t.Errorf("after n3 has lost n2, the node reports %v", got)
 	}
 	c.Instance("n2").State = cluster.InstanceStopped
-	if got := c.programsBehindCut(); got != nil {
+	if got := c.programsBehindCut(&peerLinks{}); got != nil {
 		t.Errorf("after all have lost n2, the node reports %v", got)
 	}
 }

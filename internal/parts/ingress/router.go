@@ -50,6 +50,7 @@ type router struct {
 	mu        sync.Mutex
 	publisher publisher
 	builder   tableBuilder
+	links     peerLinks
 	// source and peers are the state behind table.
 	source clusterState
 	peers  []route.Peer
@@ -58,6 +59,8 @@ type router struct {
 	// digest belongs to the last observed state, and revision counts its changes.
 	digest   string
 	revision uint64
+	// isIdle is true if the last update has found no domain, no certificate and no running roll-out.
+	isIdle bool
 }
 
 // newRouter returns a router for an ingress. isInherited says whether that already serves the routes of another daemon.
@@ -96,7 +99,10 @@ func (r *router) run(ctx context.Context) {
 	defer watch.Close()
 	for {
 		select {
-		case <-watch.C:
+		case v := <-watch.C:
+			if r.canIgnore(v) {
+				continue
+			}
 		case <-r.stale:
 		case <-r.tableExpired():
 		case <-ctx.Done():
@@ -106,6 +112,14 @@ func (r *router) run(ctx context.Context) {
 		}
 		r.update()
 	}
+}
+
+// canIgnore reports whether a new view leaves the router and the certificates without work. Roll-outs and local options
+// need no view, because their changes call refresh.
+func (r *router) canIgnore(v *cluster.View) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.isIdle && !usesDomains(v)
 }
 
 // tableExpired returns a channel that delivers when the passing of time changes the table, or nil if it never does.
@@ -208,6 +222,7 @@ func (r *router) update() {
 		r.table = table
 		r.ingress.SetTable(table)
 	}
+	r.isIdle = table == nil && len(state.rollouts) == 0 && !usesDomains(state.View)
 	if r.updated != nil {
 		r.updated()
 	}
@@ -220,7 +235,7 @@ func (r *router) buildTable() *route.Table {
 		r.publisher.ensureKey()
 	}
 	hasPublished := r.publisher.https.Names != nil || r.publisher.behindCut != nil
-	r.publisher.behindCut = r.source.programsBehindCut()
+	r.publisher.behindCut = r.source.programsBehindCut(&r.links)
 	if r.describeHTTPS != nil {
 		r.publisher.https = r.describeHTTPS(&table)
 	}

@@ -120,10 +120,9 @@ func (p *partition) holdsBackService(view *cluster.View, name process.Namespec, 
 // hasHeardMajority reports whether a majority of the voters has completed the handshake, and has sent a tick at or after
 // the given time. A node's tick never arrives before the changes that the node sent earlier.
 func hasHeardMajority(view *cluster.View, voters []string, since time.Time) bool {
+	isHeard := func(i *cluster.InstanceView) bool { return hasHandshake(i) && !i.TickAt.Before(since) }
 	unheard := slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
-		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
-			return i.Nick == nick && hasHandshake(i) && !i.TickAt.Before(since)
-		})
+		return nick == view.Self.Nick || slices.ContainsFunc(view.InstancesWithNick(nick), isHeard)
 	})
 	return spareVoters(len(voters), len(unheard)) >= 0
 }

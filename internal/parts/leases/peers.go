@@ -122,7 +122,7 @@ func (s *senders) dropForgotten(view *cluster.View) {
 }
 
 func hasNick(view *cluster.View, nick string) bool {
-	return slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool { return i.Nick == nick })
+	return len(view.InstancesWithNick(nick)) > 0
 }
 
 func (s *senders) serve(nick string, queue chan lease.Message) {
@@ -135,11 +135,11 @@ func (s *senders) serve(nick string, queue chan lease.Message) {
 			batch = append(batch, <-queue)
 		}
 		view := to.node.View()
-		for _, i := range view.Instances {
+		for _, i := range view.InstancesWithNick(nick) {
 			// A deaf node is the other side of a split. If it heard the leader, it would count on a majority that never
 			// receives its requests.
 			isDeaf := slices.Contains(view.Self.Modes.Deaf, i.Identifier)
-			if i.Nick == nick && i.NickOwner == "" && !isDeaf {
+			if i.NickOwner == "" && !isDeaf {
 				to.send(i.Identifier, batch)
 			}
 		}

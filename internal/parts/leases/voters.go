@@ -183,9 +183,7 @@ func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 func (p *Part) absentVoters(voters []string) []string {
 	view := p.deps.Cluster.View()
 	return slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
-		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
-			return i.Nick == nick && hasHandshake(i)
-		})
+		return nick == view.Self.Nick || slices.ContainsFunc(view.InstancesWithNick(nick), hasHandshake)
 	})
 }
 

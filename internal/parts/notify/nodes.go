@@ -10,17 +10,18 @@ import (
 type nodes struct {
 	self string
 	// master is "" during an election.
-	master    string
-	instances []*cluster.InstanceView
+	master string
+	// view is empty on a standalone daemon.
+	view *cluster.View
 }
 
 func (p *Part) nodes() nodes {
 	view := p.topology.View()
 	if view == nil {
 		self := p.deps.History.Node()
-		return nodes{self: self, master: self}
+		return nodes{self: self, master: self, view: &cluster.View{}}
 	}
-	all := nodes{self: view.Self.Nick, instances: view.Instances}
+	all := nodes{self: view.Self.Nick, view: view}
 	if master := view.Master(); master != nil {
 		all.master = master.Nick
 	}
@@ -29,20 +30,16 @@ func (p *Part) nodes() nodes {
 
 // find returns the node with that nick, or nil.
 func (n nodes) find(nick string) *cluster.InstanceView {
-	for _, i := range n.instances {
-		if i.Nick == nick {
-			return i
-		}
+	if found := n.view.InstancesWithNick(nick); len(found) > 0 {
+		return found[0]
 	}
 	return nil
 }
 
 // nickOf returns the nick for an identifier, or "".
 func (n nodes) nickOf(identifier string) string {
-	for _, i := range n.instances {
-		if i.Identifier == identifier {
-			return i.Nick
-		}
+	if i := n.view.Instance(identifier); i != nil {
+		return i.Nick
 	}
 	return ""
 }
@@ -55,7 +52,7 @@ func (n nodes) isRunning(nick string) bool {
 // running returns the nicks of the running nodes in order, but with the Master first. It includes this node.
 func (n nodes) running() []string {
 	nicks := []string{n.self}
-	for _, i := range n.instances {
+	for _, i := range n.view.Instances {
 		if i.State == cluster.InstanceRunning && i.Nick != n.self {
 			nicks = append(nicks, i.Nick)
 		}
@@ -69,7 +66,7 @@ func (n nodes) running() []string {
 
 // countLost returns the number of nodes that are down although no user has stopped them.
 func (n nodes) countLost() (count int) {
-	for _, i := range n.instances {
+	for _, i := range n.view.Instances {
 		if i.State != cluster.InstanceRunning && i.DownReason.IsUnplanned() {
 			count++
 		}

@@ -126,13 +126,13 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 	}
 	if !p.ConcernsCluster() {
 		one.witness = cmp.Or(one.witness, p.Node)
-		if len(s.nodes.instances) > 1 {
+		if len(s.nodes.view.Instances) > 1 {
 			one.title += " (on " + p.Node + ")"
 		}
 	}
 	if headline := p.Headline(); headline != "" {
 		one.title, one.hasHeadline = headline, true
-		if len(s.nodes.instances) < 2 && p.Name != "" { // Several single servers may share a receiver.
+		if len(s.nodes.view.Instances) < 2 && p.Name != "" { // Several single servers may share a receiver.
 			one.title += " (on " + s.nodes.self + ")"
 		}
 	}

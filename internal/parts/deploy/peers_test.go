@@ -1,0 +1,30 @@
+package deploy
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+func TestOnlyChangesOfMembersAreFollowed(t *testing.T) {
+	newView := func() *cluster.View {
+		self, peer := &cluster.InstanceView{}, &cluster.InstanceView{State: cluster.InstanceRunning}
+		return &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, peer}}
+	}
+	for name, change := range map[string]func(v *cluster.View){
+		"tick":         func(v *cluster.View) { v.Instances[1].Tick.Counter++ },
+		"loss":         func(v *cluster.View) { v.Instances[1].State = cluster.InstanceStopped },
+		"departure":    func(v *cluster.View) { v.Instances[1].Availability = cluster.Gone },
+		"new nick":     func(v *cluster.View) { v.Instances[1].Nick = "new" },
+		"removal":      func(v *cluster.View) { v.Instances = v.Instances[:1] },
+		"new Master":   func(v *cluster.View) { v.Self.Modes.Master = "new" },
+		"withdrawal":   func(v *cluster.View) { v.Self.Availability = cluster.Withdrawn },
+		"one-way link": func(v *cluster.View) { v.Self.Problem = "it has no vote" },
+	} {
+		after := newView()
+		change(after)
+		if got, want := haveSameMembers(newView(), after), name == "tick"; got != want {
+			t.Errorf("after a %s, the members are the same: %v, want %v", name, got, want)
+		}
+	}
+}
