@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
@@ -35,7 +34,7 @@ type View struct {
 	// from. That is the case with a stored list of members, and with supvisors_list without discovery.
 	MembersKnown bool
 
-	index      atomic.Value // index holds a *nodeIndex. See loadIndex.
+	index      *nodeIndex
 	rollingOut scope
 	data       map[string]appData
 	// rules and starting determine the rules of an application that has no process.
@@ -179,12 +178,11 @@ func (c *Core) View() *View {
 		rules:        c.cfg.Rules,
 		starting:     c.cfg.Starting,
 	}
-	index := c.indexNodes()
-	v.index.Store(index)
+	v.index = c.indexNodes()
 	for i, n := range c.nodes {
 		if n.view == nil {
 			n.view = n.buildView()
-			n.view.index = index
+			n.view.index = v.index
 		}
 		v.Instances[i] = n.view
 	}
@@ -192,7 +190,7 @@ func (c *Core) View() *View {
 	v.RefusesSettings = c.settings.refusesSettings()
 	for i, app := range c.apps {
 		if app.view == nil {
-			app.view = c.buildApplicationView(app, index)
+			app.view = c.buildApplicationView(app, v.index)
 		}
 		v.Applications[i] = app.view
 	}

@@ -61,21 +61,26 @@ func (x *nodeIndex) describes(nodes []*node) bool {
 	return true
 }
 
-// loadIndex returns the index of v.Instances. A View that does not come from a Core gets its index at the first lookup,
-// and a new one if its creator adds or removes nodes afterwards.
-func (v *View) loadIndex() *nodeIndex {
-	index, _ := v.index.Load().(*nodeIndex)
-	if index == nil || len(index.names) != len(v.Instances) {
-		index = newNodeIndex(mapSlice(v.Instances, func(n *InstanceView) nodeNames { return namesOfNode(&n.Identity) }))
-		v.index.Store(index)
-	}
-	return index
-}
+// isIndexed is false if v.Instances does not come from a Core, like the single node that some parts make up for a
+// standalone daemon. Lookups then search the list.
+func (v *View) isIndexed() bool { return v.index != nil && len(v.index.names) == len(v.Instances) }
 
 // Instance returns a node by its identifier, or nil if it is unknown. It takes constant time.
 func (v *View) Instance(identifier string) *InstanceView {
-	if i, isKnown := v.loadIndex().byIdentifier[identifier]; isKnown {
+	if !v.isIndexed() {
+		return v.searchInstance(identifier)
+	}
+	if i, isKnown := v.index.byIdentifier[identifier]; isKnown {
 		return v.Instances[i]
+	}
+	return nil
+}
+
+func (v *View) searchInstance(identifier string) *InstanceView {
+	for _, n := range v.Instances {
+		if n.Identifier == identifier {
+			return n
+		}
 	}
 	return nil
 }
@@ -83,7 +88,10 @@ func (v *View) Instance(identifier string) *InstanceView {
 // InstancesWithNick returns the nodes that have a nick, in constant time. There can be several, for example if a new
 // host has taken the nick of an isolated one. The caller must not modify the slice.
 func (v *View) InstancesWithNick(nick string) []*InstanceView {
-	positions := v.loadIndex().byNick[nick]
+	if !v.isIndexed() {
+		return matching(v.Instances, func(n *InstanceView) bool { return n.Nick == nick })
+	}
+	positions := v.index.byNick[nick]
 	if len(positions) == 1 { // The usual case needs no allocation.
 		return v.Instances[positions[0]:][:1:1]
 	}

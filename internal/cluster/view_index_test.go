@@ -10,8 +10,8 @@ func TestViewsShareIndexUntilNodesChange(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db")
 	first := l.c.View()
 	l.delta("n2", Delta{Tick: &Tick{Counter: 1}})
-	if l.c.View().loadIndex() != first.loadIndex() {
-		t.Error("a tick has rebuilt the index")
+	if !first.isIndexed() || l.c.View().index != first.index {
+		t.Error("the views before and after a tick do not share an index")
 	}
 
 	added := l.c.addDiscoveredNode(Identity{Identifier: "host:4", Nick: "four"})
@@ -28,14 +28,11 @@ func TestViewsShareIndexUntilNodesChange(t *testing.T) {
 	}
 }
 
-func TestViewWithoutCoreGetsIndex(t *testing.T) {
+func TestViewWithoutCoreFindsNodes(t *testing.T) {
 	v := &View{}
 	for i := range 3 {
 		v.Instances = append(v.Instances, &InstanceView{Identity: Identity{Identifier: fmt.Sprint(i), Nick: "same"}})
 		checkLookups(t, v)
-	}
-	if testing.AllocsPerRun(10, func() { v.Instance("unknown") }) > 0 {
-		t.Error("each lookup builds an index")
 	}
 }
 
