@@ -24,6 +24,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from machine import enter_namespaces
+
 NODES = 3
 MB = 1e6
 APP_FILE = "[app:shop]\nuser=nobody\nsoak=0\n[program:web]\ncommand=sleep 100000\nreplicas=3\nstartsecs=0\n"
@@ -64,18 +66,12 @@ def wait_until(description: str, condition: Callable[[], object], seconds: float
 
 
 def isolate() -> None:
-    """Starts this script again with its own network, mounts and process table."""
-    if os.getpid() != 1:
-        for name in "SUPERVISORD", "SUPERVISORCTL":
-            os.environ[name] = os.path.abspath(shutil.which(os.environ.get(name, "")) or sys.exit(f"set {name}"))
-        flags = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        os.execvp("unshare", ["unshare", *flags, sys.executable, *sys.argv])
+    """Starts this script again in its own namespaces, as the router between the hosts."""
+    enter_namespaces("SUPERVISORD", "SUPERVISORCTL")
     for name in [name for name in os.environ if name.lower().endswith("_proxy") or name == "SUPVISORS_LOGIN"]:
         del os.environ[name]
-    run("mount", "-t", "tmpfs", "none", "/run")
     Path("/run/hosts").write_text("127.0.0.1 localhost\n" + "".join(f"10.77.{n}.2 n{n}\n" for n in range(101)))
     run("mount", "--bind", "/run/hosts", "/etc/hosts")
-    run("ip", "link", "set", "lo", "up")
     Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
 
 

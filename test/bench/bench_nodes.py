@@ -16,14 +16,14 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 from bench_deploy import Figures, Host, extract, isolate, run, wait_until
+from machine import private_mib, profile, received_bytes
 
 MAX_NODES = 100
 JOINS_AT_ONCE = 5
@@ -64,7 +64,7 @@ class Node(Host):
         threads = os.listdir(f"/proc/{self.daemon.pid}/task")
         return {
             CPU: sum(int(self.proc(f"task/{thread}/schedstat").split()[0]) for thread in threads) / 1e9,
-            TRAFFIC: int(extract(r"eth0: *(\d+)", self.proc("net/dev"))) / 1e3,
+            TRAFFIC: received_bytes(self.daemon.pid, "eth0") / 1e3,
             CONNECTIONS: int(extract(r"Tcp:(?: -?\d+){5} (\d+)", self.proc("net/snmp"))),  # PassiveOpens
         }
 
@@ -145,7 +145,7 @@ class Bench:
         rates = {name: value / elapsed for name, value in rest.items()}
         self.record("a second at rest", rates)
         self.record("a deploy", self.cost("deploy", self.nodes, self.deploy, rates))
-        memory = max(int(extract(r"RssAnon:\s*(\d+)", node.proc("status"))) for node in self.nodes) / 1024
+        memory = max(private_mib(node.daemon.pid) for node in self.nodes)
         descriptors = max(len(os.listdir(f"/proc/{node.daemon.pid}/fd")) for node in self.nodes)
         self.record("the largest node", {"private MiB": memory, "descriptors": descriptors})
         self.record("loss of a node", self.cost("loss", self.nodes[1:], self.lose_first_node, rates))
@@ -163,20 +163,10 @@ class Bench:
         used[SECONDS] -= SETTLE_SECONDS
         return used
 
-    @contextlib.contextmanager
-    def profile(self, title: str) -> Iterator[None]:
+    def profile(self, title: str) -> contextlib.AbstractContextManager[None]:
         """Saves a CPU profile of the daemons and of what this script starts, if that was requested."""
-        if not self.profiles:
-            yield
-            return
-        self.profiles.mkdir(parents=True, exist_ok=True)
         pids = ",".join(map(str, [os.getpid(), *(node.daemon.pid for node in self.nodes)]))
-        output = self.profiles / f"{title}.data"
-        with subprocess.Popen(["perf", "record", "-qgBN", "-F", "499", "-p", pids, "-o", output]) as perf:
-            try:
-                yield
-            finally:
-                perf.terminate()
+        return profile(self.profiles, f"{title}.data", "-F", "499", "-p", pids)
 
     def record(self, title: str, figures: Figures) -> None:
         column = self.table.setdefault(len(self.nodes), {})

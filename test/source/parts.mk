@@ -28,7 +28,7 @@ scripts:
 	done
 	$(RUFF) check
 	$(RUFF) format --diff
-	$(MYPY) --strict --cache-dir bin/cache/mypy test/blackbox/runner $(patsubst %,test/bench/bench_%.py,apps build data deploy nodes)
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/blackbox/runner $(patsubst %,test/bench/bench_%.py,apps build data deploy nodes scale)
 	$(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/bench/bench_lines.py test/bench/bench_bursts.py
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/links/run
