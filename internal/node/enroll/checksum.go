@@ -2,9 +2,6 @@ package enroll
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
@@ -14,23 +11,9 @@ import (
 // compareTimeout limits the request for a peer's checksum.
 const compareTimeout = 2 * time.Second
 
-// stateChecksum is the checksum of one version of the shared state.
-type stateChecksum struct {
-	state *certs.Shared
-	text  string
-}
-
 // Checksum returns the SHA-256 of the shared state. Nodes with the same checksum have nothing to exchange.
 func (k *Manager) Checksum() string {
-	state := k.shared.Load()
-	if last := k.checksum.Load(); last != nil && last.state == state {
-		return last.text
-	}
-	data, _ := json.Marshal(state) // The state is also stored as JSON, so it has an encoding.
-	sum := sha256.Sum256(data)
-	text := hex.EncodeToString(sum[:])
-	k.checksum.Store(&stateChecksum{state: state, text: text})
-	return text
+	return k.history.record(k.shared.Load()).checksum
 }
 
 // syncIfDifferent calls syncPeer unless the peer has the same state already. Each join makes all nodes contact several

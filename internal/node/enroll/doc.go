@@ -10,5 +10,5 @@
 // admit hosts, renew.go renews the certificate, secret.go revokes nodes and rotates the secret, and claim.go
 // and copies.go detect renamed and cloned hosts. rotation.go replaces the authority, and rotationstep.go is each
 // node's part in that. holders.go tracks and hands over the CA key, and unlisted.go recognizes the members that
-// joined in this node's absence.
+// joined in this node's absence. largejoin.go, delta.go and history.go keep the exchanges of a large cluster small.
 package enroll

@@ -200,11 +200,12 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if refused == nil {
-		if request.Shared != nil {
-			k.mergeAndForward(*request.Shared)
+		k.mergeMessage(request)
+		if request.Checksum != "" && response.Certificate == "" {
+			response = k.describeState(request.Checksum)
+		} else {
+			response.Shared = k.shared.Load()
 		}
-		s := k.Shared()
-		response.Shared = &s
 	} else if response.Certificate == "" {
 		http.Error(w, refused.Error()+", and this node cannot renew it", http.StatusUnauthorized)
 		return
@@ -225,10 +226,11 @@ func reply(w http.ResponseWriter, response any) {
 
 // announce schedules sending the shared state to some peers. It never blocks.
 func (k *Manager) announce() {
+	k.hasUrgentNews.Store(true)
 	wakeup.Send(k.announceWanted)
 }
 
-// runAnnouncements forwards changes of the shared state to a few random peers until ctx ends. A change thus
+// runAnnouncements forwards changes of the shared state to a few peers until ctx ends. A change thus
 // reaches all nodes, even those that its origin cannot reach directly.
 func (k *Manager) runAnnouncements(ctx context.Context) {
 	for {
@@ -241,10 +243,20 @@ func (k *Manager) runAnnouncements(ctx context.Context) {
 			k.announceCopy(ctx, *original)
 			continue
 		}
-		others := k.Others()
-		rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-		k.syncEach(ctx, others[:min(gossipFanout, len(others))], k.syncIfDifferent)
+		choosePeers := k.successors
+		isUrgent := k.hasUrgentNews.Swap(false)
+		if isUrgent {
+			choosePeers = k.randomPeers
+		}
+		k.syncEach(ctx, choosePeers(), k.syncIfDifferent)
 	}
+}
+
+// randomPeers returns up to gossipFanout other members. Random choices spread a change in the fewest steps.
+func (k *Manager) randomPeers() []certs.Member {
+	others := k.Others()
+	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	return others[:min(gossipFanout, len(others))]
 }
 
 // SyncNode calls Sync for the node with the given identifier, if its address is known and its state differs.

@@ -1,8 +1,8 @@
 package enroll
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // An exchange costs a TLS handshake and two copies of the list of members. A large cluster avoids those exchanges of
-// a join that would bring nothing new, and sends the others over connections that are open already.
+// a join that would bring nothing new, and otherwise sends only the changes, over connections that are open already.
 
 const (
 	// largeCluster is the number of members above which a cluster is large.
@@ -23,10 +23,13 @@ const (
 	joinCompareTimeout = 500 * time.Millisecond
 )
 
+// IsLarge reports whether s has so many members that each copy of it is a noticeable cost.
+func IsLarge(s certs.Shared) bool { return len(s.Nodes) > largeCluster }
+
 // peersToAskAbout returns the members that may know of a revocation of the join token with this ID. A member that
 // does not confirm an equal state in time is among them.
 func (k *Manager) peersToAskAbout(tokenID string) []certs.Member {
-	if len(k.Shared().Nodes) <= largeCluster {
+	if !IsLarge(k.Shared()) {
 		return k.Others()
 	}
 	// Do not use the join request's context: each call would wait for the lookup of that connection's local user.
@@ -52,27 +55,12 @@ func (k *Manager) peersToAskAbout(tokenID string) []certs.Member {
 
 // syncPeer is like Sync, but a large cluster first tries a connection that is already open.
 func (k *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
-	mayReuse := k.KeptConns != nil && len(k.Shared().Nodes) > largeCluster && k.ExclusionReason() == nil &&
+	mayReuse := k.KeptConns != nil && IsLarge(k.Shared()) && k.ExclusionReason() == nil &&
 		k.isIdentityCurrent() && k.isRunning(peer.Identifier)
 	if mayReuse && k.syncOverKeptConn(ctx, peer.Identifier) {
 		return nil
 	}
 	return k.Sync(ctx, peer.Address)
-}
-
-// syncOverKeptConn exchanges the shared state with a running peer. It reports whether the exchange succeeded and the
-// peer lists this node correctly. Only Sync interprets failures, because a reused connection may present an old certificate.
-func (k *Manager) syncOverKeptConn(ctx context.Context, identifier string) bool {
-	ctx, cancel := transit.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	body, _ := json.Marshal(message{Shared: k.shared.Load()}) // The state is also stored as JSON, so Marshal cannot fail.
-	data, err := postThrough(ctx, k.KeptConns, identifier, Path, body)
-	var response message
-	if err != nil || response.read(data) != nil || response.Shared == nil {
-		return false
-	}
-	k.mergeAndForward(*response.Shared)
-	return response.Shared.Nodes[k.Node.Key()].Identifier == k.self().Identifier
 }
 
 // mergeAndForward merges the state of a peer, and schedules forwarding any change. A large cluster forwards a join
@@ -82,7 +70,7 @@ func (k *Manager) mergeAndForward(other certs.Shared) {
 	if !k.mergeShared(other) {
 		return
 	}
-	if len(before.Nodes) <= largeCluster || !differsOnlyByJoins(before, k.Shared()) {
+	if !IsLarge(before) || !differsOnlyByJoins(before, k.Shared()) {
 		k.announce()
 		return
 	}
@@ -90,9 +78,24 @@ func (k *Manager) mergeAndForward(other certs.Shared) {
 	if !isPending {
 		time.AfterFunc(joinSyncTimeout, func() {
 			k.isForwardPending.Store(false)
-			k.announce()
+			wakeup.Send(k.announceWanted)
 		})
 	}
+}
+
+// successors returns the peers to which a large cluster forwards joins: the next running members in the ring of all
+// identifiers. They rarely change, so their connections are reused, whereas each random peer would cost a handshake.
+func (k *Manager) successors() (next []certs.Member) {
+	byIdentifier := func(a, b certs.Member) int { return cmp.Compare(a.Identifier, b.Identifier) }
+	ring := k.Others()
+	slices.SortFunc(ring, byIdentifier)
+	at, _ := slices.BinarySearchFunc(ring, k.self(), byIdentifier)
+	for _, m := range slices.Concat(ring[at:], ring[:at]) {
+		if len(next) < gossipFanout && k.isRunning(m.Identifier) {
+			next = append(next, m)
+		}
+	}
+	return next
 }
 
 // differsOnlyByJoins reports whether the only news in after are added members and the uses of join tokens.

@@ -57,10 +57,11 @@ type Manager struct {
 	log     *slog.Logger
 	changed func(certs.Shared)
 	shared  atomic.Pointer[certs.Shared]
-	// checksum caches the result of Checksum.
-	checksum atomic.Pointer[stateChecksum]
+	history history
 	// announceWanted holds a token when the shared state must be sent to peers.
 	announceWanted chan struct{}
+	// hasUrgentNews is true if the next announcement does more than forward joins.
+	hasUrgentNews atomic.Bool
 	// isForwardPending is true while mergeAndForward delays an announcement.
 	isForwardPending atomic.Bool
 	// rotationLock holds a token while this node rotates the gossip secret.
@@ -317,6 +318,9 @@ func (k *Manager) Run(ctx context.Context) {
 // message is the JSON body of both requests and responses at Path. Later releases may add fields.
 type message struct {
 	Shared *certs.Shared `json:"shared,omitempty"`
+	// Checksum identifies the sender's state, and shows that the sender understands a Delta in place of Shared.
+	Checksum string `json:"checksum,omitempty"`
+	Delta    *delta `json:"delta,omitempty"`
 	// Request is a certificate request in PEM, for a renewal.
 	Request string `json:"request,omitempty"`
 	// Certificate is the renewed certificate in PEM, in response to Request.
@@ -340,6 +344,9 @@ func (m *message) read(data []byte) error {
 	err := json.Unmarshal(data, m)
 	if err == nil && m.Shared != nil {
 		err = m.Shared.Check()
+	}
+	if err == nil && m.Delta != nil {
+		err = m.Delta.Changes.Check()
 	}
 	return err
 }

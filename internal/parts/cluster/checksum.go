@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/supvisors/supvisors/internal/node/peerconn"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -20,6 +21,10 @@ func (p *IdentityPart) serveChecksum(w http.ResponseWriter, _ *http.Request) {
 
 // fetchChecksum requests checksumPath from a peer.
 func (p *IdentityPart) fetchChecksum(ctx context.Context, identifier string) (string, error) {
+	return peerconn.Await(ctx, func(ctx context.Context) (string, error) { return p.requestChecksum(ctx, identifier) })
+}
+
+func (p *IdentityPart) requestChecksum(ctx context.Context, identifier string) (string, error) {
 	resp, err := p.deps.Cluster.Request(ctx, http.MethodGet, identifier, checksumPath, nil)
 	if err != nil {
 		return "", err

@@ -97,7 +97,11 @@ func (p *IdentityPart) Close() error { return nil }
 type bestEffortFolder struct{ *state.Folder }
 
 func (k bestEffortFolder) Save(name string, from any) error {
-	k.Keep(name, from)
+	if s, isShared := from.(certs.Shared); isShared && enroll.IsLarge(s) {
+		k.KeepCompact(name, from) // Every member saves the list for every join.
+	} else {
+		k.Keep(name, from)
+	}
 	return nil
 }
 
