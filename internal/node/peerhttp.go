@@ -42,6 +42,11 @@ func (n *Node) Request(ctx context.Context, method, identifier, path string, bod
 // suits only the routes that authenticate nodes by their certificates.
 func (n *Node) RoundTrip(r *http.Request) (*http.Response, error) { return n.pool.RoundTrip(r) }
 
+// AwaitFirstResponse is [peerconn.Pool.AwaitFirstResponse] for the peer with the given identifier.
+func (n *Node) AwaitFirstResponse(ctx context.Context, identifier string) {
+	n.pool.AwaitFirstResponse(ctx, identifier)
+}
+
 // closeWith returns a body that is also closed when ctx ends.
 func closeWith(ctx context.Context, body io.ReadCloser) io.ReadCloser {
 	return &watchedBody{ReadCloser: body, stopWatching: context.AfterFunc(ctx, func() { body.Close() })}

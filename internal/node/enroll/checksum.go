@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/transit"
 )
 
-// compareTimeout limits the request for a peer's checksum.
+// compareTimeout limits the request for a peer's checksum in a small cluster.
 const compareTimeout = 2 * time.Second
 
 // Checksum returns the SHA-256 of the shared state. Nodes with the same checksum have nothing to exchange.
@@ -35,7 +35,12 @@ func (k *Manager) agreesWith(ctx context.Context, identifier string) bool {
 	if k.FetchChecksum == nil || !k.isRunning(identifier) {
 		return false
 	}
-	ctx, cancel := transit.WithTimeout(ctx, compareTimeout)
+	timeout := compareTimeout
+	if IsLarge(k.Shared()) {
+		// A newcomer is late because all members contact it. Sending it the whole list would make it later.
+		timeout = callTimeout
+	}
+	ctx, cancel := transit.WithTimeout(ctx, timeout)
 	defer cancel()
 	theirs, err := k.FetchChecksum(ctx, identifier)
 	return err == nil && theirs == k.Checksum()

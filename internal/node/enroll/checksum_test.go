@@ -3,6 +3,8 @@ package enroll
 import (
 	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestStateTravelsOnlyIfItDiffers(t *testing.T) {
@@ -20,4 +22,18 @@ func TestStateTravelsOnlyIfItDiffers(t *testing.T) {
 	}
 	two.ln.Close() // An exchange would now fail.
 	mustSucceed(t, one.syncIfDifferent(t.Context(), two.self()))
+}
+
+func TestLargeClusterWaitsForChecksumOfBusyPeer(t *testing.T) {
+	one := founder(t)
+	one.mergeShared(one.withMembers(one.Shared(), largeCluster))
+	one.FetchChecksum = func(ctx context.Context, _ string) (string, error) {
+		time.Sleep(2 * compareTimeout)
+		return one.Checksum(), ctx.Err()
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if !one.agreesWith(t.Context(), "n0") {
+			t.Error("a late checksum did not count, so the whole list would be sent")
+		}
+	})
 }

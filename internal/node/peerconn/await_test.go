@@ -3,6 +3,10 @@ package peerconn
 import (
 	"context"
 	"errors"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,4 +32,25 @@ func TestRequestOutlivesImpatientCaller(t *testing.T) {
 			t.Errorf("the request was canceled after %v, want %v", got, transit.MinTimeout)
 		}
 	})
+}
+
+func TestPatientRequestReusesFirstConnection(t *testing.T) {
+	p := newPeer(t)
+	name := strings.TrimPrefix(p.url, "https://")
+	p.pool.AwaitFirstResponse(t.Context(), name) // No request is under way.
+	second := make(chan error, 1)
+	startSecond := sync.OnceFunc(func() {
+		go func() {
+			p.pool.AwaitFirstResponse(t.Context(), name)
+			second <- p.send(http.MethodGet, "")
+		}()
+	})
+	p.pool.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		startSecond()
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	p.mustSend(http.MethodGet, "")
+	if err := <-second; err != nil || p.opened.Load() != 1 {
+		t.Errorf("two requests opened %d connections (%v), want 1", p.opened.Load(), err)
+	}
 }

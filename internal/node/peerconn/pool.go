@@ -32,7 +32,20 @@ type Pool struct {
 	Conns *listener.PeerConns
 
 	mu         sync.Mutex
-	transports map[string]*http.Transport
+	transports map[string]*peerTransport
+}
+
+// A peerTransport holds the kept connections to one peer.
+type peerTransport struct {
+	*http.Transport
+	// tried is closed when the first request has got its response or has failed.
+	tried     chan struct{}
+	triedOnce sync.Once
+}
+
+func (t *peerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	defer t.triedOnce.Do(func() { close(t.tried) })
+	return t.Transport.RoundTrip(r)
 }
 
 // RoundTrip sends a request, over a kept connection if possible. A request with a body must have GetBody.
@@ -60,6 +73,21 @@ func (p *Pool) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	return p.sendOnNewConn(again)
+}
+
+// AwaitFirstResponse waits while the first request to a peer is under way, or until ctx ends. A request that is not
+// urgent can then reuse that connection, instead of opening a second one beside it.
+func (p *Pool) AwaitFirstResponse(ctx context.Context, peer string) {
+	p.mu.Lock()
+	t := p.transports[peer]
+	p.mu.Unlock()
+	if t == nil {
+		return
+	}
+	select {
+	case <-t.tried:
+	case <-ctx.Done():
+	}
 }
 
 // mayReuse reports whether r can be sent again if its connection turns out to be stale. The transport itself repeats
@@ -103,14 +131,14 @@ func (p *Pool) RetireAll() {
 
 // transportFor returns the transport of a peer. Each peer has its own, because a transport can only close all of its
 // connections together.
-func (p *Pool) transportFor(peer string) *http.Transport {
+func (p *Pool) transportFor(peer string) *peerTransport {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.transports == nil {
-		p.transports = map[string]*http.Transport{}
+		p.transports = map[string]*peerTransport{}
 	}
 	if p.transports[peer] == nil {
-		p.transports[peer] = p.newTransport()
+		p.transports[peer] = &peerTransport{Transport: p.newTransport(), tried: make(chan struct{})}
 	}
 	return p.transports[peer]
 }

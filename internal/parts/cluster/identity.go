@@ -84,9 +84,18 @@ func (p *IdentityPart) Run(ctx context.Context) {
 	work.Go(func() { drainer{p.deps}.followRemovals(ctx) })
 	p.deps.Cluster.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if fresh {
-			work.Go(func() { k.SyncNode(ctx, i.Identifier) })
+			work.Go(func() { p.syncNewPeer(ctx, i.Identifier) })
 		}
 	})
+}
+
+// syncNewPeer exchanges the list of members with a peer that has begun to run. All members do that at once, so those
+// of a large cluster spare the peer a handshake: they wait for the connection that the roll-outs are opening.
+func (p *IdentityPart) syncNewPeer(ctx context.Context, identifier string) {
+	if enroll.IsLarge(p.deps.Identity.Shared()) {
+		p.deps.Cluster.AwaitFirstResponse(ctx, identifier)
+	}
+	p.deps.Identity.SyncNode(ctx, identifier)
 }
 
 // Close implements base.Part.
