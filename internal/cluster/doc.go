@@ -72,6 +72,7 @@
 //	retry.go             retry of a failed start on another node
 //	throttle.go          limit on the orders in flight per node
 //	pendingstarts.go     starts that the Master takes over from a lost node
+//	followerjobs.go      jobs of followers, which continue through an election
 //	deferred.go          start sequences that wait for a required process
 //	done.go              completed wait_exit programs
 //	hoststeps.go         wait_exit programs that prepare a host

@@ -161,7 +161,7 @@ func startPosition(startSequence int) int {
 func (c *Core) isBeingChanged(app *application) bool {
 	isUpdating := func(n *node) bool { return slices.Contains(n.modes.Updating, app.name) }
 	isRollingOut := func(p *proc) bool { return c.rollingOut.has(p.ns) }
-	return c.hasJob(app) || slices.ContainsFunc(c.runningNodes(), isUpdating) ||
+	return c.hasJob(app) || c.hasJobOnPeer(app) || slices.ContainsFunc(c.runningNodes(), isUpdating) ||
 		slices.ContainsFunc(app.procs, isRollingOut) || c.awaitsStrategy(app)
 }
 

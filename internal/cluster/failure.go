@@ -179,6 +179,7 @@ func (c *Core) takeOverLost() {
 			c.recordPendingStart(ns)
 		}
 	}
+	c.leaveStartsToJobs()
 }
 
 // repairLosses passes the recorded losses to the failure handler. Only the Master calls it.
@@ -190,7 +191,7 @@ func (c *Core) repairLosses() {
 	c.lost = nil
 	for _, l := range lost {
 		p := l.proc
-		if p.frozen != nil || c.waitsForNode(p) {
+		if p.frozen != nil || c.waitsForNode(p) || c.isLeftToPeer(l) {
 			c.lost = append(c.lost, l)
 			continue
 		}

@@ -50,7 +50,9 @@ func (c *Core) enterState(to State) {
 		c.abortJobs()
 		c.setMaster("")
 	case Election:
-		c.abortJobs()
+		if !c.keepsJobsInElection() {
+			c.abortJobs()
+		}
 	case Distribution:
 		if c.isMaster() {
 			c.startNewTerm()
@@ -110,6 +112,7 @@ func (c *Core) nextState() State {
 		return want
 	}
 	if state == Election {
+		c.loseJobs(gone)
 		return c.nextElection()
 	}
 	return c.nextWorking(gone)
@@ -261,6 +264,9 @@ func (c *Core) nextElection() State {
 // nextWorking handles the states DISTRIBUTION, OPERATION and CONCILIATION. The Master decides on the next
 // state, and the other nodes follow.
 func (c *Core) nextWorking(gone []*node) State {
+	if c.isMasterAgreed() || c.keepsJobsInElection() {
+		c.loseJobs(gone)
+	}
 	if c.hasJoiningNodes() && !c.isClusterBusy() {
 		switch c.state() {
 		case Conciliation:
@@ -274,7 +280,6 @@ func (c *Core) nextWorking(gone []*node) State {
 	if !c.isMasterAgreed() {
 		return Election
 	}
-	c.loseJobs(gone)
 	if !c.isMaster() {
 		c.hasNewCapacity = false
 		return c.followMaster()

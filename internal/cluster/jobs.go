@@ -50,6 +50,9 @@ type command struct {
 
 	// isQueued is true while the command waits for a free order slot on its node. See acquireOrderSlot.
 	isQueued bool
+	// minTerm is the election term for which a queued command waits after its order was refused. It is not saved,
+	// because another refusal sets it again.
+	minTerm uint64
 	// deadline is when the wait for the next process event times out. Zero means no timeout.
 	deadline time.Time
 }
@@ -426,6 +429,7 @@ func (c *Core) notifyJobs(p *proc, n *node) (failed bool) {
 			return cmd.proc == p && cmd.node == n && c.updateStop(cmd)
 		})
 	}
+	c.stopLateStart(p, n)
 	return failed
 }
 
@@ -477,6 +481,9 @@ func (c *Core) loseJobs(gone []*node) {
 	}
 	if len(c.lost) == 0 {
 		return
+	}
+	for _, j := range c.starter.current {
+		c.repeatLostStarts(j)
 	}
 	for _, s := range []*sequencer{&c.starter, &c.stopper} {
 		for j := range s.jobs() {

@@ -27,6 +27,12 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 			if cmd.proc.ns != o.Namespec || cmd.node.id.Identifier != o.To || cmd.isQueued || c.isInProgress(s, cmd) {
 				continue
 			}
+			if c.mayBeFromEarlierTerm(o) {
+				// The order is sent again in the new term. The command keeps its deadline until then.
+				cmd.isQueued = true
+				cmd.minTerm = o.Term + 1
+				continue
+			}
 			if o.Action == StopProcess && cmd.proc.runsOn(cmd.node) {
 				// The process keeps running, so it must not be shown as STOPPED.
 				j.current = without(j.current, cmd)
@@ -50,7 +56,7 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 		c.emit(Refuse{ID: ev.ID, Reason: "the sender does not receive the updates of this instance"})
 		return
 	}
-	if latest := max(c.self.modes.Term, c.masterTerm()); o.Term < latest {
+	if latest := c.currentTerm(); o.Term < latest {
 		c.log(Warn, "request to %s %s from %s refused: it is from election term %d, and the current term is %d",
 			o.Action, o.Namespec, o.From, o.Term,
 			latest)
@@ -116,18 +122,19 @@ func (c *Core) isLate(o Order) bool {
 	return o.Until > 0 && c.now.Sub(c.resumedAt) < tickPeriod
 }
 
-func (c *Core) masterTerm() uint64 {
+// currentTerm returns the local election term, or that of the Master if the local node has yet to adopt it.
+func (c *Core) currentTerm() uint64 {
 	if m := c.masterNode(); m != nil {
-		return m.modes.Term
+		return max(c.self.modes.Term, m.modes.Term)
 	}
-	return 0
+	return c.self.modes.Term
 }
 
 // sendOrder fills in the sender, the term and the default expiry of an order, and emits it for the given node.
 func (c *Core) sendOrder(to *node, o Order) {
 	o.From = c.cfg.Self
 	o.To = to.id.Identifier
-	o.Term = c.self.modes.Term
+	o.Term = c.currentTerm()
 	if o.Until == 0 {
 		o.Until = c.self.monotonicAt(c.now.Add(orderMargin))
 	}

@@ -15,6 +15,8 @@ const (
 	DueStartsProtocol = 4
 	// LongLeaseProtocol lets a lease grow while it is held, which the longer default of ownership_lease needs.
 	LongLeaseProtocol = 4
+	// LastingJobsProtocol lets the start and stop sequences of a follower continue through an election.
+	LastingJobsProtocol = 4
 	// OneWayLinksProtocol replaces a Master that does not hear all nodes, also in a cluster without apps.
 	OneWayLinksProtocol = 4
 

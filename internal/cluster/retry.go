@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // If a start does not bring its program to RUNNING, the cluster retries it on another node until no candidate
@@ -35,6 +36,31 @@ func (c *Core) retryOnOtherNode(j *job, cmd *command, reason string) {
 	cmd.hasStarted = false
 	cmd.deadline = noDeadline
 	c.startGroup(j, []*command{cmd})
+}
+
+// repeatLostStarts plans again the starts of a user's job whose processes have since gone down with their node, if
+// their strategy is RESTART_PROCESS. Otherwise the sequence would continue and report success without them.
+func (c *Core) repeatLostStarts(j *job) {
+	if j.staysTogether() || j.stopAfter {
+		return
+	}
+	needsRepeat := func(cmd *command) bool {
+		p := cmd.proc
+		mayMove := cmd.onlyOn == "" && p.rules.RunningFailure == rules.RunningFailureRestartProcess &&
+			p.rules.Partition != rules.Freeze
+		isLost := func(l loss) bool { return l.proc == p && l.hasFailed }
+		return cmd.cause.isUser() && mayMove && slices.ContainsFunc(c.lost, isLost) && p.isDown() && c.isDesired(p)
+	}
+	for _, cmd := range matching(j.started, needsRepeat) {
+		j.started = without(j.started, cmd)
+		j.add(cmd.proc.rules.StartSequence, &command{
+			proc:       cmd.proc,
+			cause:      cmd.cause,
+			strategy:   cmd.strategy,
+			args:       cmd.args,
+			ignoreExit: cmd.ignoreExit,
+		})
+	}
 }
 
 // giveUpStart ends a start for which no node is left, and shows the process as FATAL with the reasons.

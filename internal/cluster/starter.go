@@ -13,7 +13,8 @@ import (
 // has only partly started. Of all other applications, it starts the due processes.
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
-		if c.needsDistribution(app) && !c.isLeftToStrategy(app) {
+		hasJob := c.hasJob(app) || c.hasJobOnPeer(app)
+		if !hasJob && c.needsDistribution(app) && !c.isLeftToStrategy(app) {
 			cause := Cause{Kind: BySequence}
 			procs := slices.DeleteFunc(c.processesToStart(app, cause), c.isFailedOptionalStep)
 			c.planStartOf(app, procs, app.rules.StartingStrategy, cause)

@@ -1,0 +1,83 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Each node runs the jobs of its own clients. A follower needs no Master for them, so they continue through an
+// election, and the distribution leaves their applications alone. The Master drops its own jobs in an
+// election. It admits no node while it has any, so that happens only if another node disputes its role.
+
+func (n *node) hasLastingJobs() bool { return n.modes.Protocol >= LastingJobsProtocol }
+
+// keepsJobsInElection reports whether the local jobs continue through the election that begins now. They do not if a
+// Master may take over their starts: either the local node was suspended and may have counted as lost, or a node of an
+// earlier release may be elected.
+func (c *Core) keepsJobsInElection() bool {
+	wasSuspended := c.now.Sub(c.resumedAt) < orderMargin
+	hasEarlierRelease := slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return !n.hasLastingJobs() })
+	return !c.isMaster() && !wasSuspended && !hasEarlierRelease
+}
+
+// runsJobFor reports whether the node has published a job for the application that an election does not end.
+func (n *node) runsJobFor(app *application) bool {
+	return n.hasLastingJobs() && slices.Contains(n.modes.Jobs, app.name)
+}
+
+// hasJobOnPeer reports whether another node is starting or stopping processes of the application.
+func (c *Core) hasJobOnPeer(app *application) bool {
+	return slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n != c.self && n.runsJobFor(app) })
+}
+
+// isLeftToPeer reports whether the Master postpones a repair, because the job of another node would start a second
+// copy. That node gets one tick to notice the loss and to publish its start.
+func (c *Core) isLeftToPeer(l loss) bool {
+	isRecent := c.now.Sub(l.at) < tickPeriod
+	willStart := func(n *node) bool { return n != c.self && n.plansStartOf(l.proc) }
+	return isRecent && c.hasJobOnPeer(l.proc.app) || slices.ContainsFunc(c.runningNodes(), willStart)
+}
+
+// plansStartOf reports whether a job of the node has yet to start the process.
+func (n *node) plansStartOf(p *proc) bool {
+	return n.runsJobFor(p.app) && slices.Contains(n.modes.PendingStarts, p.ns)
+}
+
+// leaveStartsToJobs makes a new Master forget the pending starts of jobs that are still running. If the node of such a
+// job is lost later, its starts are recorded again.
+func (c *Core) leaveStartsToJobs() {
+	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {
+		return !l.hasFailed && slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.plansStartOf(l.proc) })
+	})
+}
+
+// mayBeFromEarlierTerm reports whether a new election term may have begun while an order was on its way.
+func (c *Core) mayBeFromEarlierTerm(o Order) bool {
+	return c.state() == Election || o.Term < c.currentTerm()
+}
+
+// awaitsNewTerm reports whether the refused order of a queued command would still be sent with the same term.
+func (c *Core) awaitsNewTerm(cmd *command) bool {
+	return c.state() == Election && c.currentTerm() < cmd.minTerm
+}
+
+// stopLateStart adds a process to the stop job of its application if the Master has started it before it learned of
+// the user's stop.
+func (c *Core) stopLateStart(p *proc, n *node) {
+	info := p.infos[n]
+	isAutomaticStart := info.ByCluster && info.State == process.Starting
+	if !isAutomaticStart || !c.isStoppedByUser(p) {
+		return
+	}
+	j := c.stopper.jobOf(p.app)
+	if j == nil {
+		return
+	}
+	for cmd := range j.commands() {
+		if cmd.cause.isUser() {
+			c.stopProcess(p, []*node{n}, false, cmd.cause)
+			return
+		}
+	}
+}
