@@ -65,8 +65,14 @@ func (o *operations) describeVersions(apps []ops.App) {
 	}
 }
 
-// electionTimeout is how long a call waits for the cluster to get a Master, for example after a node has joined.
-const electionTimeout = 2 * time.Second
+// masterTimeout returns how long a call waits for the cluster to get a Master. An election usually ends soon, whereas
+// the earlier states may wait for nodes that are down.
+func masterTimeout(state cluster.State) time.Duration {
+	if state == cluster.Election {
+		return 10 * time.Second
+	}
+	return 2 * time.Second
+}
 
 // awaitReplicaView returns the state of the replicas, or a fault if this node does not know it.
 func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error) {
@@ -77,7 +83,7 @@ func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error
 	}
 	watch := o.scheduler.Watch(1)
 	defer watch.Close()
-	timeout := time.After(electionTimeout)
+	timeout := time.After(masterTimeout(view.Self.Modes.State))
 	for view.CheckFromDistribution() != nil {
 		select {
 		case view = <-watch.C:

@@ -29,8 +29,13 @@ func (c *control) endpoint() client.Endpoint {
 }
 
 // call calls an RPC method on c.node, or on the server if c.node is empty. It stores the result in out, which
-// may be nil.
+// may be nil. If an election or a distribution makes the cluster refuse the call, it waits and calls again.
 func (c *control) call(ctx context.Context, method string, out any, args ...any) error {
+	return c.elections.Retry(ctx, func() error { return c.routeCall(ctx, method, out, args) })
+}
+
+// routeCall sends a call to the server, which forwards it if it is meant for another node.
+func (c *control) routeCall(ctx context.Context, method string, out any, args []any) error {
 	if c.node != "" {
 		return c.callViaServer(ctx, method, out, args)
 	}

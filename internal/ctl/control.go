@@ -62,6 +62,8 @@ type control struct {
 	announce func()
 	// changes is nil outside a command.
 	changes *changeLog
+	// elections is nil outside a command, so that completion never waits. Copies of the control share it.
+	elections *operation.ElectionWaiter
 	// exitStatus is the exit status that the current command has set so far.
 	exitStatus int
 	// printsJSON is set by "-o json". Standard output then carries only the requested data.
@@ -294,6 +296,10 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	changes, outer := &changeLog{}, c.changes // A command such as secret dispatches a further command.
 	c.changes = changes
 	defer func() { c.changes = outer }()
+	if c.elections == nil {
+		c.elections = &operation.ElectionWaiter{}
+		defer func() { c.elections = nil }()
+	}
 	err := c.dispatchToTarget(ctx, in)
 	if cmd.family == familyNative { // The calls that precede the run function may have failed.
 		err = c.reportNative(cmd.name, nil, err)

@@ -56,3 +56,14 @@ func Login(by string) string {
 
 // IsAlreadyStarted reports whether a peer of an earlier release refused an order because the process already runs.
 func IsAlreadyStarted(refusal string) bool { return strings.HasSuffix(refusal, "already started") }
+
+// RefusingState returns the cluster state that a BAD_SUPVISORS_STATE fault names in Supvisors' wording, or "". Supvisors
+// and all releases use that wording for the check that comes before a method does anything.
+func RefusingState(fault string) string {
+	rest, hasPrefix := strings.CutPrefix(fault, "BAD_SUPVISORS_STATE: invalid Supvisors state=")
+	state, _, hasList := strings.Cut(rest, " - state expected in ")
+	if !hasPrefix || !hasList {
+		return ""
+	}
+	return state
+}

@@ -23,6 +23,8 @@ type operation struct {
 	isOneOfMany bool
 	// merger is shared with the operations that run at the same time on other nodes. It may be nil.
 	merger *sequenceMerger
+	// elections is shared by all operations of the request.
+	elections *ElectionWaiter
 
 	selection
 	locations Locations
@@ -46,6 +48,7 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	if slices.Contains(names, "all") && !o.request.IsRolling {
 		names = []string{"all"}
 	}
+	o.awaitLocations(ctx, verb, names)
 	o.confirmLocations(ctx, names)
 	switch {
 	case verb != ops.Restart:

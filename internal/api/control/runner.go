@@ -68,6 +68,8 @@ func (r Runner) Complete(ctx context.Context, verb ops.Verb, request ops.Request
 // Run carries out a request. The failure of a process is an event, and not an error. args follow the name of the
 // process in each call, as the signal of [ops.Signal] does.
 func (r Runner) Run(ctx context.Context, verb ops.Verb, request ops.Request, args ...any) error {
+	elections := &ElectionWaiter{}
+	r.Call = elections.wrap(r.Call)
 	// The locations are read once for all nodes, before any node stops a process.
 	locations, err := Locate(ctx, r.Call)
 	if err != nil {
@@ -83,6 +85,7 @@ func (r Runner) Run(ctx context.Context, verb ops.Verb, request ops.Request, arg
 	var operations []*operation
 	for _, node := range nodes {
 		o := &operation{runner: r, request: request, node: node, locations: locations, isOneOfMany: len(nodes) > 1}
+		o.elections = elections
 		operations = append(operations, o)
 	}
 	if len(nodes) > 1 && !request.IsRolling {
@@ -129,6 +132,8 @@ func (r Runner) observe(e ops.Event) error {
 // express, such as one with extra arguments. isOneOfMany says that other nodes get the same start.
 func (r Runner) CheckStart(ctx context.Context, locations Locations, name, node string, isOneOfMany bool) string {
 	o := &operation{runner: r, node: node, locations: locations, isOneOfMany: isOneOfMany}
+	o.elections = &ElectionWaiter{}
+	o.awaitLocations(ctx, ops.Start, []string{name})
 	o.confirmLocations(ctx, []string{name})
 	return o.routeOf(startAction, name).rejection
 }

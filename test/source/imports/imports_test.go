@@ -70,7 +70,7 @@ var imports = []subsystem{
 	{"internal/history/auditchain", nil},
 	{"internal/history", []string{"internal/legacy", "internal/process", "internal/state", "internal/supervisor"}},
 	{"internal/discovery", []string{"internal/cluster", "internal/config", "internal/process", "internal/supervisor"}},
-	{"internal/api/control", []string{"internal/api/ops", "internal/process", "rpc"}},
+	{"internal/api/control", []string{"internal/api/ops", "internal/legacy", "internal/process", "rpc"}},
 	{"internal/api/ops", []string{"internal/process", "rpc"}},
 	{"internal/api", append(daemonLayers("internal/api"), "internal/ingress/acme")},
 	{"internal/daemon", daemonLayers("internal/daemon")},
