@@ -456,7 +456,7 @@ func TestConciliationAgain(t *testing.T) {
 	l.process("n3", "shop:single", process.Stopping, process.Stopped)
 	l.wantOrders("stop_process shop:process on n3")
 	l.step(OrderFailed{
-		Order:  Order{To: "n3", Action: StopProcess, Namespec: process.ParseNamespec("shop:process")},
+		Order:  Order{To: "n3", Term: 1, Action: StopProcess, Namespec: process.ParseNamespec("shop:process")},
 		Reason: "no",
 	})
 	l.wantOrders()

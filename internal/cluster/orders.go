@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/legacy"
 )
 
 // handleOrderFailed ends the command whose order was rejected, unless the process is already starting or
@@ -20,12 +22,18 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 	}
 	s := &c.starter
 	if o.Action == StopProcess {
+		if legacy.IsNotRunning(ev.Reason) {
+			return // The refusal has overtaken the event of the stop, or the news that the node has restarted.
+		}
 		s = &c.stopper
 	}
 	for _, j := range s.current {
 		for _, cmd := range slices.Clone(j.current) {
 			if cmd.proc.ns != o.Namespec || cmd.node.id.Identifier != o.To || cmd.isQueued || c.isInProgress(s, cmd) {
 				continue
+			}
+			if o.Action == StopProcess && cmd.node.shutdown != nil {
+				continue // The node stops all its processes by itself.
 			}
 			if c.mayBeFromEarlierTerm(o) {
 				// The order is sent again in the new term. The command keeps its deadline until then.

@@ -49,17 +49,24 @@ func (c *Core) repeatLostStarts(j *job) {
 		mayMove := cmd.onlyOn == "" && p.rules.RunningFailure == rules.RunningFailureRestartProcess &&
 			p.rules.Partition != rules.Freeze
 		isLost := func(l loss) bool { return l.proc == p && l.hasFailed }
-		return cmd.cause.isUser() && mayMove && slices.ContainsFunc(c.lost, isLost) && p.isDown() && c.isDesired(p)
+		return cmd.cause.isUser() && mayMove && slices.ContainsFunc(c.lost, isLost) && c.isDesired(p)
 	}
 	for _, cmd := range matching(j.started, needsRepeat) {
+		p := cmd.proc
+		again := &command{proc: p, cause: cmd.cause, strategy: cmd.strategy, args: cmd.args, ignoreExit: cmd.ignoreExit}
+		switch info := p.infos[cmd.node]; {
+		case p.isDown():
+			j.add(p.rules.StartSequence, again)
+		case info != nil && info.State == process.Stopping && info.EndsWithNode:
+			// The job waits for the end of the stop, and updateStart then chooses another node.
+			again.node = cmd.node
+			again.isOrderedHere = true
+			again.deadline = c.now.Add(info.stopTime() + orderMargin)
+			j.current = append(j.current, again)
+		default:
+			continue
+		}
 		j.started = without(j.started, cmd)
-		j.add(cmd.proc.rules.StartSequence, &command{
-			proc:       cmd.proc,
-			cause:      cmd.cause,
-			strategy:   cmd.strategy,
-			args:       cmd.args,
-			ignoreExit: cmd.ignoreExit,
-		})
 	}
 }
 

@@ -56,7 +56,7 @@ func TestStartElsewhere(t *testing.T) {
 	l.ask(StartApplication{Name: "shop", Wait: true})
 	l.wantOrders("start_process shop:db on n2")
 	l.step(OrderFailed{
-		Order:  Order{To: "n2", Action: StartProcess, Namespec: process.ParseNamespec("shop:db")},
+		Order:  Order{To: "n2", Term: 1, Action: StartProcess, Namespec: process.ParseNamespec("shop:db")},
 		Reason: "starts are held back",
 	})
 	l.wantOrders("start_process shop:db on n3")

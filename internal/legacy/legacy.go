@@ -57,6 +57,9 @@ func Login(by string) string {
 // IsAlreadyStarted reports whether a peer of an earlier release refused an order because the process already runs.
 func IsAlreadyStarted(refusal string) bool { return strings.HasSuffix(refusal, "already started") }
 
+// IsNotRunning reports whether a node refused a stop because the process does not run. That refusal has no kind.
+func IsNotRunning(refusal string) bool { return strings.HasSuffix(refusal, "not running") }
+
 // RefusingState returns the cluster state that a BAD_SUPVISORS_STATE fault names in Supvisors' wording, or "". Supvisors
 // and all releases use that wording for the check that comes before a method does anything.
 func RefusingState(fault string) string {

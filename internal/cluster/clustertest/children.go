@@ -1,7 +1,6 @@
 package clustertest
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -106,7 +105,7 @@ func (n *Node) stop(ch *child, origin cluster.Origin) error {
 		n.step(cluster.LocalProcess{Info: ch.info})
 	}
 	if !ch.info.State.IsRunning() {
-		return errors.New("NOT_RUNNING")
+		return process.ErrNotRunning
 	}
 	ch.info.Origin = origin
 	// The process was still waiting for its dependencies, so it was never spawned.

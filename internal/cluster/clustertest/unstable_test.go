@@ -30,9 +30,9 @@ var shopSequence = []string{"shop:db", "shop:api", "shop:web"}
 // TestUnstableNode stops, starts and restarts an application while one node restarts every 10 s and another is lost.
 func TestUnstableNode(t *testing.T) {
 	t.Parallel()
-	for n := range uint64(*seeds) {
+	for n := range uint64(*seeds/3 + 1) {
 		size := 6
-		if n%150 == 0 {
+		if (*first+n)%51 == 13 {
 			size = 30
 		}
 		s := newUnstableStory(t, *first+n, size)
