@@ -150,9 +150,9 @@ func sequenceActions(
 
 // identifierOfNick returns the identifier of the node with a nick, or "" if there is none.
 func identifierOfNick(view *cluster.View, nick string) string {
-	i := slices.IndexFunc(view.Instances, func(n *cluster.InstanceView) bool { return n.Nick == nick })
-	if i < 0 || nick == "" {
+	nodes := view.InstancesWithNick(nick)
+	if len(nodes) == 0 || nick == "" {
 		return ""
 	}
-	return view.Instances[i].Identifier
+	return nodes[0].Identifier
 }

@@ -70,8 +70,8 @@ func (a DownReason) Brief() string {
 
 // DownReasonOf returns why the node with a nick is down. It returns the zero value for an unknown node.
 func (v *View) DownReasonOf(nick string) DownReason {
-	for _, n := range v.Instances {
-		if n.Nick == nick && n.NickOwner == "" {
+	for _, n := range v.InstancesWithNick(nick) {
+		if n.NickOwner == "" {
 			return n.DownReason
 		}
 	}

@@ -65,6 +65,7 @@ func (c *Core) resolveNickConflict(n *node, r *Report) bool {
 		m.nickOwner = n
 		c.loseContact(m, fmt.Sprintf("its nick is already used by %s", n.id.Identifier))
 		m.id.Nick = m.id.Identifier
+		c.touchNode(m)
 	}
 	return true
 }

@@ -23,6 +23,9 @@ import (
 // maxStaleRetries limits the attempts to replace a stale socket if another program keeps recreating the file.
 const maxStaleRetries = 5
 
+// temporaryName is the name of a socket while it is being created. The number is the pid of its creator.
+const temporaryName = ".%d.sock"
+
 // probeTimeout limits the connection attempt that checks whether an existing socket is in use.
 const probeTimeout = 2 * time.Second
 
@@ -75,11 +78,12 @@ func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, er
 
 // createAtPath creates a new listening socket at u.Path, and replaces a stale socket there.
 func (u Unix) createAtPath(ctx context.Context, logger *slog.Logger) (*net.UnixListener, error) {
-	temp := filepath.Join(filepath.Dir(u.Path), "."+strconv.Itoa(os.Getpid())+".sock")
+	temp := filepath.Join(filepath.Dir(u.Path), fmt.Sprintf(temporaryName, os.Getpid()))
 	if n := max(len(temp), len(u.Path)); n > hostport.MaxUnixPath {
 		return nil, fmt.Errorf("the socket path needs %d bytes, and the system allows at most %d",
 			n, hostport.MaxUnixPath)
 	}
+	removeAbandoned(ctx, filepath.Dir(u.Path), logger)
 	ln, err := u.createTemporary(ctx, temp)
 	if err != nil {
 		return nil, err
@@ -98,6 +102,18 @@ func (u Unix) createAtPath(ctx context.Context, logger *slog.Logger) (*net.UnixL
 	}
 	ln.Close()
 	return nil, err
+}
+
+// removeAbandoned removes the temporary sockets of daemons that were killed while they created them. A failure is
+// harmless, and is ignored.
+func removeAbandoned(ctx context.Context, dir string, logger *slog.Logger) {
+	names, _ := fs.Glob(os.DirFS(dir), ".[1-9]*.sock")
+	for _, name := range names {
+		var pid int
+		if _, err := fmt.Sscanf(name, temporaryName, &pid); err == nil && unix.Kill(pid, 0) == unix.ESRCH {
+			_ = Unix{Path: filepath.Join(dir, name)}.RemoveStale(ctx, logger)
+		}
+	}
 }
 
 // createTemporary creates a listening socket with its final mode and owner at the path temp. The mode is set
