@@ -37,7 +37,6 @@ func TestRequestOutlivesImpatientCaller(t *testing.T) {
 func TestPatientRequestReusesFirstConnection(t *testing.T) {
 	p := newPeer(t)
 	name := strings.TrimPrefix(p.url, "https://")
-	p.pool.AwaitFirstResponse(t.Context(), name) // No request is under way.
 	second := make(chan error, 1)
 	startSecond := sync.OnceFunc(func() {
 		go func() {
@@ -53,4 +52,14 @@ func TestPatientRequestReusesFirstConnection(t *testing.T) {
 	if err := <-second; err != nil || p.opened.Load() != 1 {
 		t.Errorf("two requests opened %d connections (%v), want 1", p.opened.Load(), err)
 	}
+}
+
+func TestPatientRequestWaitsBrieflyForAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		new(Pool).AwaitFirstResponse(t.Context(), "peer:1")
+		if got := time.Since(began); got != firstRequestWait {
+			t.Errorf("the wait took %v, want %v", got, firstRequestWait)
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/listener"
@@ -19,6 +20,8 @@ const (
 	idleTimeout = 90 * time.Second
 	// responseTimeout limits each wait for a peer: for its handshake, its request for the body, and its headers.
 	responseTimeout = 10 * time.Second
+	// firstRequestWait is how long AwaitFirstResponse waits for a request to begin.
+	firstRequestWait = 500 * time.Millisecond
 )
 
 // A Pool is an [http.RoundTripper] for requests to peers, which it identifies by the host and port in the URL. It is
@@ -38,12 +41,14 @@ type Pool struct {
 // A peerTransport holds the kept connections to one peer.
 type peerTransport struct {
 	*http.Transport
+	isUsed atomic.Bool
 	// tried is closed when the first request has got its response or has failed.
 	tried     chan struct{}
 	triedOnce sync.Once
 }
 
 func (t *peerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	t.isUsed.Store(true)
 	defer t.triedOnce.Do(func() { close(t.tried) })
 	return t.Transport.RoundTrip(r)
 }
@@ -75,15 +80,18 @@ func (p *Pool) RoundTrip(r *http.Request) (*http.Response, error) {
 	return p.sendOnNewConn(again)
 }
 
-// AwaitFirstResponse waits while the first request to a peer is under way, or until ctx ends. A request that is not
-// urgent can then reuse that connection, instead of opening a second one beside it.
+// AwaitFirstResponse waits for the end of the first request to a peer, if that has begun or begins soon. A request
+// that is not urgent can then reuse the connection, instead of opening a second one beside it.
 func (p *Pool) AwaitFirstResponse(ctx context.Context, peer string) {
-	p.mu.Lock()
-	t := p.transports[peer]
-	p.mu.Unlock()
-	if t == nil {
-		return
-	}
+	t := p.transportFor(peer)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	timer := time.AfterFunc(firstRequestWait, func() {
+		if !t.isUsed.Load() {
+			cancel()
+		}
+	})
+	defer timer.Stop()
 	select {
 	case <-t.tried:
 	case <-ctx.Done():
