@@ -45,10 +45,10 @@ cat >>"$d/1/s.conf" <<-X
 X
 start 1
 soon shows DISTRIBUTION 3 sstate || untried "the return of n1 causes no distribution"
-at 3 start_application CONFIG shop >"$d/said" &
+at 3 start_application CONFIG shop >"$d/started" &
 client=$!
-soon 2 test -s "$d/said" && wrong "the client does not wait: $(cat "$d/said")"
+soon 2 test -s "$d/started" && wrong "the client does not wait: $(cat "$d/started")"
 touch "$d/ready"
-wait $client || wrong "the start has failed: $(cat "$d/said")"
+wait $client || wrong "the start has failed: $(cat "$d/started")"
 shows RUNNING 3 status shop:web || wrong "web does not run after the start"
 right "the stop outlasts the election, and the start waits for the distribution"
