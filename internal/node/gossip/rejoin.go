@@ -188,14 +188,14 @@ func (r *rejoiner) tryPeer(ctx context.Context, p Peer) error {
 	if err != nil {
 		return err
 	}
-	_, taken := r.liveNodes()
 	var errs []error
 	for _, addr := range targets {
-		if taken[addr] || ctx.Err() != nil {
+		if r.isMemberAt(addr) || ctx.Err() != nil {
 			continue
 		}
 		err := r.beforeJoin(ctx, addr)
-		if err == nil {
+		// If that was slow, another attempt may have found the peer in the meantime.
+		if err == nil && !r.isMemberAt(addr) {
 			err = r.join(addr)
 		}
 		if err == nil && p.Name != "" {
@@ -204,6 +204,11 @@ func (r *rejoiner) tryPeer(ctx context.Context, p Peer) error {
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+func (r *rejoiner) isMemberAt(addr netip.AddrPort) bool {
+	_, isTaken := r.liveNodes()
+	return isTaken[addr]
 }
 
 // beforeJoin calls Secure.BeforeJoin if the nodes use certificates.
