@@ -22,6 +22,8 @@ func (c *Core) setLocalAvailability(s Availability) {
 		c.dropRecords()
 		c.setStandaloneAutorestart(true)
 	case !before.isMember():
+		// The Modes have changed without being published, so the next change needs a new base.
+		c.share(Delta{Modes: new(c.sharedModes)})
 		c.setStandaloneAutorestart(false)
 		c.rejoin()
 	}

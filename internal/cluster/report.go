@@ -356,7 +356,8 @@ type Drain struct {
 type Delta struct {
 	ModesChange *ModesChange `json:"change,omitempty"`
 	// Releases up to 0.4 send one of the next three fields in place of ModesChange: the whole Modes, one entry of
-	// Modes.Instances, or the entries that were removed from Modes.PendingStarts.
+	// Modes.Instances, or the entries that were removed from Modes.PendingStarts. A node that rejoins also sends the
+	// whole Modes once.
 	Modes          *Modes             `json:"modes,omitempty"`
 	Instance       *SeenInstance      `json:"instance,omitempty"`
 	ResolvedStarts []process.Namespec `json:"paid,omitempty"`

@@ -32,7 +32,7 @@ func (t *legacyTranslator) TranslateEntry(data json.RawMessage) (json.RawMessage
 	if err := json.Unmarshal(data, &delta); err != nil {
 		return nil, err
 	}
-	if delta.ModesChange == nil {
+	if delta.ModesChange == nil && delta.Modes == nil {
 		return data, nil
 	}
 	modes, ok := delta.ModesAfter(t.modes)

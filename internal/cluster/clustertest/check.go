@@ -78,6 +78,9 @@ func (n *Node) checkShare(s cluster.Share) {
 	old := n.modes
 	m, ok := s.Delta.ModesAfter(old)
 	if !ok {
+		if s.Delta.ModesChange != nil {
+			n.w.violate("%s publishes a change that does not fit its last published Modes", n.id.Nick)
+		}
 		return
 	}
 	n.modes = m
