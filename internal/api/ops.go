@@ -151,6 +151,8 @@ type operations struct {
 	meter stats.Meter
 	// secretReadSlot is a semaphore of size one that is held while the files of secret_env are read.
 	secretReadSlot chan struct{}
+	// configReviewSlot is a semaphore of size one that is held while ops.why reads the configuration files.
+	configReviewSlot chan struct{}
 
 	authorizeOnPeer func(ctx context.Context, identifier string, action any) error
 }
@@ -188,6 +190,8 @@ func newOperations(deps Deps) *operations {
 		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
+
+		configReviewSlot: make(chan struct{}, 1),
 	}
 }
 

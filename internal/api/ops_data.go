@@ -109,6 +109,9 @@ func (o *operations) describeData(ctx context.Context, apps []ops.App) {
 	for i, app := range apps {
 		if data, isSticky := o.appData.SummarizeData(ctx, app.Name); isSticky {
 			apps[i].Data = data.Summary()
+			if data.Absence != "" {
+				apps[i].DataWithAbsence = data.SummaryWithAbsence()
+			}
 		}
 	}
 }

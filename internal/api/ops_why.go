@@ -118,6 +118,9 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	} else if program != nil {
 		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, program)...)
 	}
+	if (isApp || program != nil) && e.state != process.Running.String() {
+		o.addClusterWait(&e)
+	}
 	e.addUnknown(list.Unknown)
 	if program != nil {
 		if next := nextRun(program.Replicas); next != 0 {
@@ -133,6 +136,7 @@ func (o *operations) describeLocally(ctx context.Context, ns process.Namespec) (
 	e = explanation{name: ns.String(), causes: o.findCauses(ctx, ns.String())}
 	summary := o.explainProcess(ctx, ns)
 	e.setState(summary.State, summary.Lines()...)
+	e.notes = o.reviewConfig(ctx, ns.String())
 	return e, summary.State != ""
 }
 
@@ -166,6 +170,7 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		running = append(running, o.history.Node())
 	}
 	var responders []target
+	notes := map[string][]ops.ConfigNote{o.history.Node(): e.notes}
 	for i, response := range o.callNodes(ctx, others, "ops.why", name, true) {
 		var other ops.Why[history.Record]
 		if response.Error != "" || rpc.Assign(&other, response.Value) != nil {
@@ -173,6 +178,7 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 			continue
 		}
 		responders = append(responders, others[i])
+		notes[response.Node] = other.Notes
 		history.FillLegacyEvents(other.Causes)
 		e.causes = append(e.causes, other.Causes...)
 		if other.State == process.Running.String() {
@@ -183,7 +189,11 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 			e.setState(other.State, other.SummaryLines()...)
 		}
 	}
-	if absent := findAbsentCopy(view, clusterProcess, responders, e.state != ""); absent != nil {
+	if len(others) > 0 {
+		e.notes = ops.MergeConfigNotes(notes)
+	}
+	absent := findAbsentCopy(view, clusterProcess, responders, e.state != "")
+	if absent != nil {
 		loss := o.findLoss(ctx, absent.node, responders)
 		e.causes = append(e.causes, loss...)
 		e.setState(clusterProcess.Shown.String(), absent.headline(clusterProcess, loss, now))
@@ -193,8 +203,14 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		since := timespec.FromUnix(clusterProcess.Forced)
 		e.setState(state, fmt.Sprintf("%s is %s since %s: %s", e.name, state, formatTime(since, now),
 			clusterProcess.Explanation()))
+		e.add(whyDetail, describeNodeRule(view, clusterProcess)...)
 	}
-	if len(running) > 0 && e.state != process.Running.String() {
+	isDue := clusterProcess != nil && clusterProcess.Desired && !clusterProcess.IsReplica && len(running) == 0
+	hasIdleReason := e.state == process.Stopped.String() && absent == nil
+	if isDue && !hasIdleReason {
+		o.addClusterWait(&e)
+	}
+	if len(running) > 0 && (e.state != process.Running.String() || needsNodeLine(view, clusterProcess)) {
 		slices.Sort(running)
 		e.add(whyDetail, "it is RUNNING on "+strings.Join(running, ", "))
 	}
@@ -206,6 +222,15 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		e.causes = append(e.causes[:maxCauses-1:maxCauses-1], rest[max(0, slices.IndexFunc(rest, isInitialStart))])
 	}
 	return e, nil
+}
+
+// needsNodeLine reports whether the user cannot assume that a running process is on this node. p may be nil.
+// explainReplicas names the node of a replica.
+func needsNodeLine(view *cluster.View, p *cluster.ProcessView) bool {
+	if p == nil || p.IsReplica {
+		return false
+	}
+	return view.Application(p.Namespec.Group).Rules.Managed || !slices.Contains(p.Running, view.Self.Identifier)
 }
 
 func newestChange(causes []history.Record) string {
@@ -329,8 +354,9 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 			reasons = append(reasons, problem.Problem+", since "+formatTime(cmp.Or(i.Unhealthy.Since, i.Start), now))
 		}
 	}
-	if i.Start.IsZero() && i.State == process.Stopped && !p.Spec.Autostart && p.Spec.Replica == nil {
-		reasons = append(reasons, "no user has started it, and it has autostart=false")
+	idle := o.explainIdle(p)
+	if idle.clause != "" {
+		reasons = append(reasons, idle.clause)
 	}
 	if i.Start.IsZero() && i.State == process.Stopped && o.catchUp != nil {
 		if reason := o.catchUp(); reason != "" {
@@ -347,6 +373,9 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 			s.Output = append(s.Output, "exception: "+output[at])
 		}
 		s.Output = append(s.Output, label+": "+words)
+	}
+	if idle.advice != "" {
+		s.Advice = append(s.Advice, idle.advice)
 	}
 	if hint := doctor.DenialHint(&p.Spec.Protection, slices.Concat(output, []string{i.SpawnErr})); hint != "" {
 		s.Advice = append(s.Advice, hint)

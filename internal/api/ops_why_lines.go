@@ -37,6 +37,7 @@ type explanation struct {
 	// problems follow the headline in the text, unless leadsWithProblems is true.
 	problems          []doctor.Problem
 	leadsWithProblems bool
+	notes             []ops.ConfigNote
 }
 
 // add appends each line of the texts, which may quote the output of a program.
@@ -59,9 +60,11 @@ func (e *explanation) setState(state string, summary ...string) {
 
 // render returns the result of ops.why. asked is the subject as the user has named it.
 func (e explanation) render(asked string, now time.Time) Why {
-	w := Why{Name: e.name, State: e.state, Causes: e.causes, Problems: newProblems(e.problems)}
+	w := Why{Name: e.name, State: e.state, Causes: e.causes, Problems: newProblems(e.problems), Notes: e.notes}
 	e.lines = slices.Clip(e.lines)
-	for _, p := range w.Problems {
+	for i := range w.Problems {
+		w.Problems[i].Hint = withoutReferral(w.Problems[i].Hint, doctor.WhyCommand(e.name))
+		p := w.Problems[i]
 		if p.Command == doctor.WhyCommand(asked) { // The user has just run that command.
 			p.Command = ""
 		}
@@ -80,12 +83,25 @@ func (e explanation) render(asked string, now time.Time) Why {
 	if e.leadsWithProblems {
 		text = slices.Concat(problems, e.withoutRepeats(whyHeadline), details)
 	}
+	for _, note := range e.notes {
+		text = append(text, note.String())
+	}
 	if len(e.causes) > 0 {
 		text = slices.Concat(text, []string{""}, e.withoutRepeats(whyCause))
 	}
 	w.Text = strings.Join(text, "\n")
 	w.Summary = slices.Concat(headline, details, e.texts(whyNextRun))
 	return w
+}
+
+// withoutReferral removes the step of a hint that refers the user to a command. Semicolons separate the steps.
+func withoutReferral(hint, command string) string {
+	before, after, found := strings.Cut(hint, command+" ")
+	if !found {
+		return hint
+	}
+	_, laterSteps, _ := strings.Cut(after, "; ")
+	return strings.TrimRight(before+laterSteps, ":; ")
 }
 
 // addUnknown names the nodes whose problems are not known, if there are any.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
@@ -25,6 +26,10 @@ func (o *operations) explainReplicas(
 	if len(replicas) == 0 || replicas[0].Info == nil || len(replicas) > 1 && !p.Options.IsOnAllNodes {
 		e := explanation{name: name.String(), causes: o.findCauses(ctx, name.String())}
 		e.setState(state, lines...)
+		e.notes = o.reviewConfig(ctx, p.Name.String())
+		if len(o.view().Instances) > 1 {
+			e.notes = ops.MergeConfigNotes(map[string][]ops.ConfigNote{o.history.Node(): e.notes})
+		}
 		return e, nil
 	}
 	// The name stands for one process name, about which the nodes know more than the scheduler does.

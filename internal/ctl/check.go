@@ -58,6 +58,9 @@ func (c *control) checkServer(
 	var version string
 	err := c.call(ctx, method, &version)
 	c.isUnreachable = isConnectionRefused(err) || errors.Is(err, syscall.ENOENT)
+	if c.isUnreachable {
+		c.advice.recordError(err)
+	}
 	switch {
 	case isFault(err, rpc.UnknownMethod):
 		c.fail(exitUnimplemented, "%s", unknownMethodText)

@@ -45,6 +45,7 @@ func (c *control) reportFault(subject string, err error) error {
 	if subject != "" {
 		subject += ": "
 	}
+	c.advice.recordError(err)
 	c.sawUnknownName = c.sawUnknownName || fault.Code == rpc.BadName
 	c.fail(exitGeneric, "%sERROR (%s)", subject, fault.Text)
 	return nil
@@ -56,6 +57,9 @@ func (c *control) reportStartFault(ctx context.Context, name string, err error) 
 	fault, ok := asFault(err)
 	if !ok || name == "" {
 		return c.reportFault(name, err)
+	}
+	if isFailedStart(fault.Code) {
+		c.advice.recordFailedStart(name)
 	}
 	if reasons := c.explainFailedStart(ctx, name); reasons != "" {
 		err = &rpc.Fault{Code: fault.Code, Text: fault.Text + "; " + reasons}

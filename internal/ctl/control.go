@@ -16,7 +16,6 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
-	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -62,6 +61,8 @@ type control struct {
 	announce func()
 	// changes is nil outside a command.
 	changes *changeLog
+	// advice is nil outside a command line.
+	advice *adviceLog
 	// elections is nil outside a command, so that completion never waits. Copies of the control share it.
 	elections *operation.ElectionWaiter
 	// exitStatus is the exit status that the current command has set so far.
@@ -81,6 +82,8 @@ type control struct {
 	emptyLogs int
 	// explainedNames holds the unknown names for which the daemon has sent a hint. Copies of the control share it.
 	explainedNames map[string]bool
+	// reviewedNames holds the unknown names that the client has already looked up in the daemon's files.
+	reviewedNames map[string]bool
 	// isUnreachable is set if the command could not connect to the daemon.
 	isUnreachable bool
 	// isOneOfMany is set if the same command also runs on other nodes.
@@ -188,6 +191,8 @@ func (c *control) runLine(ctx context.Context, line string) error {
 	c.printsJSON = false
 	c.sawUnknownName = false
 	c.isUnreachable = false
+	c.advice = &adviceLog{}
+	defer func() { c.advice = nil }()
 	if cmd.family == familyNative {
 		var err error
 		args, err = process.SplitCommand(whole[len(cmd.name):])
@@ -252,7 +257,7 @@ func (c *control) runCommand(ctx context.Context, cmd *command, args []string) e
 	in, err := c.adaptToTarget(cmd).parse(args)
 	if err != nil {
 		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, err)
-		c.suggest(cmd, in.flagHint)
+		c.suggestFlag(cmd, in)
 		return nil
 	}
 	if in.isSet("help") {
@@ -269,6 +274,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	c.locations = nil
 	c.replicas = nil
 	c.explainedNames = map[string]bool{}
+	c.reviewedNames = map[string]bool{}
 	c.assumeFolderApp(in)
 	usageErr := in.findUsageError()
 	if usageErr == nil && cmd.readInput != nil {
@@ -289,7 +295,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	}
 	if usageErr != nil {
 		err := c.reportUsageError(ctx, cmd, usageErr)
-		c.suggest(cmd, in.flagHint)
+		c.suggestFlag(cmd, in)
 		c.suggestFolderApp(in)
 		return err
 	}
@@ -316,10 +322,8 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 		c.suggestNames(ctx, in)
 	}
 	_, isAnswered := errors.AsType[*rpc.Fault](err)
-	if cmd.addAdvice != nil && !c.hidesAdvice && (err == nil || isAnswered) {
-		ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
-		defer cancel()
-		cmd.addAdvice(ctx, c, in)
+	if !c.hidesAdvice && (err == nil || isAnswered) {
+		c.adviseNextSteps(ctx, in)
 	}
 	return err
 }

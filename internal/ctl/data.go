@@ -119,7 +119,11 @@ func listData(ctx context.Context, c *control, in *invocation) error {
 		c.notef("%s An app keeps data in the paths of its option shared, and in state_directory.", finding)
 	}
 	for _, data := range list {
-		c.printf("%s", console.Sanitize(data.App+": "+data.Summary()))
+		summary := data.Summary()
+		if _, isTerminal := c.terminalPage(); isTerminal {
+			summary = data.SummaryWithAbsence()
+		}
+		c.printf("%s", console.Sanitize(data.App+": "+summary))
 		c.printDataWarnings(data.Warnings)
 	}
 	if len(list) == 0 {

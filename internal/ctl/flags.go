@@ -183,6 +183,8 @@ type invocation struct {
 	unknownFlag string
 	// flagHint says what the user may have meant by an unknown flag. It may be empty.
 	flagHint string
+	// misplacedFlag is a short flag such as -c that follows the command instead of preceding it, or "".
+	misplacedFlag string
 	// input is set by the readInput function of the command.
 	input deployInput
 }
@@ -278,6 +280,9 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	switch {
 	case word == "-", errors.Is(err, cmdline.ErrUnknownFlag):
 		in.flagHint = cmp.Or(in.flagHint, in.unknownFlagHint(word, rest, err))
+		if isConnectionFlag(word) {
+			in.misplacedFlag = cmp.Or(in.misplacedFlag, word)
+		}
 		return rest, in.addUnknownFlag(word)
 	case err != nil:
 		return rest, err

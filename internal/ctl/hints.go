@@ -23,10 +23,23 @@ func (c *control) advisef(format string, args ...any) {
 	c.advise(console.Sanitize(fmt.Sprintf(format, args...)) + "\n")
 }
 
+// adviseOnScreen is like advisef for a remark on a line of standard output. That line must be on a terminal.
+func (c *control) adviseOnScreen(format string, args ...any) {
+	if isTerminal(c.out) {
+		c.advisef(format, args...)
+	}
+}
+
 // isRedirected reports whether a stream is a file, a pipe or a socket instead of a terminal.
 func isRedirected(stream io.Writer) bool {
 	file, ok := stream.(*os.File)
 	return ok && !console.IsTerminal(file)
+}
+
+// isTerminal reports whether a stream is a terminal. A buffer is neither a terminal nor redirected.
+func isTerminal(stream io.Writer) bool {
+	file, ok := stream.(*os.File)
+	return ok && console.IsTerminal(file)
 }
 
 // printWithHint prints a line of Supervisor or Supvisors, and a hint about the named process. The hint may be empty.

@@ -195,6 +195,7 @@ func (c *control) reportBadArgument(err error) error {
 	case isNode:
 		c.sawUnknownName = true
 		c.failOnStderr(exitGeneric, "%s: ERROR (no such node)", node)
+		c.adviseOnScreen("To list the nodes, write: nodes")
 	case fault.Code == rpc.BadName:
 		// If the name is a group, the daemon appends a hint after a semicolon.
 		name, _ := ops.CutHint(text)

@@ -61,6 +61,10 @@ var signalFaults = map[int]string{
 
 // printEvent prints an event of an operation, and updates the exit status.
 func printEvent(c *control, e ops.Event) error {
+	if e.IsFailure() && isFailedStart(e.Status) && (e.Verb == ops.Start || e.Kind == ops.EventRejected) {
+		name, _, _ := strings.Cut(e.Name, " ") // The node of a replica may follow its name.
+		c.advice.recordFailedStart(name)
+	}
 	switch e.Kind {
 	case ops.EventRejected:
 		c.fail(exitGeneric, "%s: ERROR (%s)", e.Name, console.Sanitize(e.Text))
@@ -88,6 +92,9 @@ func printResult(c *control, e ops.Event) error {
 		c.sawUnknownName = c.sawUnknownName || code == rpc.BadName
 		c.explainedNames[name] = faultHint(text) != ""
 		c.printWithHint(name+": ERROR ("+words+")", name, faultHint(text))
+		if code == rpc.BadSignal {
+			c.adviseOnScreen("The first argument is a signal, such as HUP, USR1 or 15.")
+		}
 	case code == rpc.Failed && w.printsRawFailure:
 		c.printf("%s", text)
 	case code == rpc.Failed:

@@ -91,7 +91,8 @@ func readOptions(args []string) (options, error) {
 			return options{}, errors.New("--context needs a name; the command context lists the names")
 		}
 		if name == "serverurl" && !isURL(f.Arg) {
-			return options{}, fmt.Errorf("invalid value for %s %s: value %[2]s is not a URL", f.Name, ini.Repr(f.Arg))
+			err := fmt.Errorf("invalid value for %s %s: value %[2]s is not a URL", f.Name, ini.Repr(f.Arg))
+			return options{}, hintedError{error: err, hint: urlHint(f.Arg)}
 		}
 		if _, twice := given[name]; twice {
 			return options{}, fmt.Errorf("conflicting command line option %s", ini.Repr(f.Name))
@@ -127,7 +128,7 @@ func loadOptions(path string) (options, error) {
 	ctl, err := config.LoadCtl(path)
 	var configErr *config.Error
 	if errors.As(err, &configErr) {
-		return options{}, errors.New(configErr.Reveal().Explained())
+		return options{}, hintedError{error: errors.New(configErr.Reveal().Explained()), hint: missingServerHint(path)}
 	}
 	if err != nil {
 		return options{}, err

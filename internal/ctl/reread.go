@@ -118,6 +118,8 @@ func reread(ctx context.Context, c *control, _ *invocation) error {
 	}
 	if len(lines) == 0 {
 		c.printf("No config updates to processes")
+	} else {
+		c.adviseOnScreen("To apply these changes, write: update")
 	}
 	c.printRulesProblems(ctx)
 	c.reportUnapplied(ctx)
@@ -162,6 +164,7 @@ func remove(ctx context.Context, c *control, in *invocation) error {
 		switch {
 		case isFault(err, rpc.StillRunning):
 			c.fail(exitGeneric, "ERROR: process/group still running: %s", name)
+			c.adviseOnScreen("To stop it first, write: stop '%s:*'", name)
 		case isFault(err, rpc.BadName):
 			c.failUnknownName(exitGeneric, "ERROR: no such process/group: %s", name)
 		case err != nil:

@@ -49,7 +49,7 @@ func run(ctx context.Context, args []string, in *console.Console, out, errOut io
 		return exitSuccess
 	case err != nil:
 		printUsage(errOut, args[0], err)
-		if hint := flagHint(err); hint != "" && !isRedirected(errOut) {
+		if hint := optionsHint(err, errOut); hint != "" && !isRedirected(errOut) {
 			fmt.Fprintln(errOut, console.Sanitize(hint))
 		}
 		return exitInvalidArgs

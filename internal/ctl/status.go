@@ -23,12 +23,15 @@ type statusReport struct {
 	// followsSupervisor is set for the form of the command that Supervisor's client has: one daemon, and no -o. The order
 	// of the rows, the errors and the exit status are then those of that client.
 	followsSupervisor bool
+	// isOfServer is set if the report covers only the server, although the user has not chosen that node.
+	isOfServer bool
 }
 
 // status shows the processes of one daemon. With -o, it covers all nodes that --nodes selects.
 func status(ctx context.Context, c *control, in *invocation) error {
 	format := in.text("output")
 	s := statusReport{c: c, names: in.names, format: format, followsSupervisor: format == ""}
+	s.isOfServer = in.text("nodes") == ""
 	if s.followsSupervisor {
 		return s.show(ctx, s.fetchProcessInfos)
 	}
@@ -73,6 +76,7 @@ func (s *statusReport) show(ctx context.Context, fetch func(context.Context) ([]
 	default:
 		s.printTable(rows)
 	}
+	s.adviseOnOtherNodes(ctx, rows)
 	return nil
 }
 

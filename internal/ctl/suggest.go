@@ -41,6 +41,19 @@ func (c *control) suggest(cmd *command, text string) {
 	}
 }
 
+// suggestFlag prints the hint about an unknown flag of a command, if there is one.
+func (c *control) suggestFlag(cmd *command, in *invocation) {
+	c.suggest(cmd, in.flagHint)
+	if in.flagHint == "" && in.misplacedFlag != "" {
+		c.advisef("%s belongs before the command. Put it first: supervisorctl %[1]s ... %s", in.misplacedFlag, cmd.name)
+	}
+}
+
+// isConnectionFlag reports whether a word is a short flag that chooses the daemon or the login.
+func isConnectionFlag(word string) bool {
+	return slices.Contains([]string{"-c", "-s", "-u", "-p"}, word)
+}
+
 // suggestNames suggests a valid name for each unknown one among the arguments of a command.
 func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	words, kind := in.nameArguments()
@@ -50,11 +63,24 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
 	defer cancel()
 	known := c.listNames(ctx, kind)
+	readsFiles := (kind == argProcess || kind == argGroup) && (!c.hidesAdvice || in.name == "why")
 	for _, word := range words {
+		if group, _, ok := strings.Cut(word, ":"); ok && kind == argGroup && known.names[group] && !c.hidesAdvice {
+			c.advisef("%s: %s takes only the name of the group: %s", word, in.name, group)
+			continue
+		}
+		isUnloaded := readsFiles && !known.isLoaded(word)
+		if isUnloaded && c.explainUnloadedName(ctx, in, word) {
+			continue
+		}
 		// If a native command gets the name of a group, the daemon or the command has already printed a hint.
 		isExplained := c.explainedNames[word] || in.family == familyNative && known.groups[word]
-		if hint := known.hintFor(word); hint != "" && !isExplained {
+		switch hint := known.hintFor(word); {
+		case isExplained:
+		case hint != "":
 			c.suggest(in.command, word+": "+hint)
+		case isUnloaded && in.text("nodes") == "" && in.family != familySupvisors:
+			c.adviseOnUndefinedName(ctx, word)
 		}
 	}
 }
@@ -163,6 +189,16 @@ func (c *control) listProcesses(ctx context.Context) (all []record) {
 		}
 	}
 	return all
+}
+
+// isLoaded reports whether a word names a loaded process or group, if only in a form that the command does not accept.
+func (v validNames) isLoaded(word string) bool {
+	for name := range v.names {
+		if operation.Selects(word, name) || process.ParseNamespec(name).Process == word {
+			return true
+		}
+	}
+	return v.groups[word]
 }
 
 // hintFor returns what the user may have meant by a word. It returns "" for a valid word, and if no name is close.

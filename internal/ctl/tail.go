@@ -88,6 +88,8 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 		c.node = nodes[0]
 		defer func() { c.node = "" }()
 	}
+	c.emptyLogs = 0
+	defer c.adviseOnEmptyLog(name, channel)
 	return c.tailProcess(ctx, in.modifier, name, channel)
 }
 

@@ -68,7 +68,9 @@ func splitRuns(text string) []string {
 }
 
 // probes lists the methods that the client tries with any arguments, and that Supervisor lacks.
-var probes = []string{"ops.replicas", "ops.start", "ops.stop", "ops.restart", "ops.progress", "ops.apps"}
+var probes = []string{
+	"ops.replicas", "ops.start", "ops.stop", "ops.restart", "ops.progress", "ops.apps", "ops.why",
+}
 
 // unrecorded lists the calls that transcripts omit: the version checks, and the methods that the original
 // servers lack.

@@ -34,6 +34,7 @@ func update(ctx context.Context, c *control, in *invocation) error {
 	}
 	c.printRulesProblems(ctx)
 	defer c.reportUnapplied(ctx)
+	c.advice.recordUpdate(found)
 	return c.applyChanges(ctx, found, rolling)
 }
 

@@ -23,11 +23,17 @@ func (c *control) terminalPage() (page view.Page, ok bool) {
 	}
 	columns, _ := screen.Size()
 	page = view.Page{Out: c.out, Width: columns, Now: time.Now(), Source: c.target.context}
-	// A suggested rollback for staging must not go to the current context, which may be production.
-	if current, _ := currentContext(); current != c.target.context {
-		page.Context = c.target.context
-	}
+	page.Context = c.suggestedContext()
 	return page, true
+}
+
+// suggestedContext returns the saved login that a suggested command must name, or "". A rollback for staging must not
+// go to the current context, which may be production.
+func (c *control) suggestedContext() string {
+	if current, _ := currentContext(); current != c.target.context {
+		return c.target.context
+	}
+	return ""
 }
 
 // describeApps adds the kinds of the programs and the usage of the replicas to the result of ops.apps.

@@ -124,6 +124,7 @@ func (c *control) reportNative(name string, w errorWording, err error) error {
 	if m.format == "" {
 		return err
 	}
+	c.advice.recordError(err)
 	fail, reasons := c.failOnStderr, []string{reason}
 	if m.isOnStdout {
 		fail = c.fail

@@ -67,14 +67,19 @@ type Data struct {
 	Warnings []string `json:"warnings" xmlrpc:"warnings"`
 }
 
-// Summary describes the data in one line.
-func (d Data) Summary() string {
+// Summary describes the data in one line, which scripts read.
+func (d Data) Summary() string { return d.summarize(d.State) }
+
+// SummaryWithAbsence is like Summary for people. It does not call a node lost that a user has shut down.
+func (d Data) SummaryWithAbsence() string { return d.summarize(cmp.Or(d.Absence, d.State)) }
+
+func (d Data) summarize(state string) string {
 	line := "data on " + d.Node
 	switch d.State {
 	case DataFree:
 		line += " (not sticky)"
 	case DataMoving, DataLost:
-		line += " (" + cmp.Or(d.Absence, d.State) + ")"
+		line += " (" + state + ")"
 	}
 	if d.Size < 0 {
 		line += ", size unknown"

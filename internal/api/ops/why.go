@@ -11,6 +11,8 @@ type Why[Record any] struct {
 	Causes []Record `xmlrpc:"causes"`
 	// Problems has the open problems of the subject. A query of one node has none.
 	Problems []Problem `xmlrpc:"problems,omitempty"`
-	// Summary describes the state like Text, but without the problems and the causes. An older daemon may omit it.
+	// Summary describes the state like Text, but without problems, notes and causes. An older daemon may omit it.
 	Summary []string `xmlrpc:"summary,omitempty"`
+	// Notes has the findings in the configuration files. A query of one node has them even if the name is not loaded.
+	Notes []ConfigNote `xmlrpc:"notes,omitempty"`
 }

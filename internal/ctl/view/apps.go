@@ -85,7 +85,7 @@ func (p Page) appSummary(app App) {
 		}
 	}
 	if app.Data != "" {
-		p.Text(gap, app.Data)
+		p.Text(gap, cmp.Or(app.DataWithAbsence, app.Data))
 	}
 	if len(app.Unknown) > 0 {
 		p.Text("", ops.UnknownLine(app.Unknown))

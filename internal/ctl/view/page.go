@@ -101,9 +101,7 @@ func (p Page) Table(indent string, rows [][]string) {
 
 // command writes a label and a command that can be pasted into a shell. A long command continues after a backslash.
 func (p Page) command(label, command string) {
-	if arguments, ok := strings.CutPrefix(command, client); ok && p.Context != "" {
-		command = client + "--context " + console.QuoteWord(p.Context) + " " + arguments
-	}
+	command = InContext(command, p.Context)
 	line := printable(label + " " + command)
 	// A backslash does not continue a line within quotes, so the terminal must wrap such a command.
 	for width(line) > max(p.Width, minColumn) && !strings.Contains(command, "'") {
@@ -115,6 +113,14 @@ func (p Page) command(label, command string) {
 		line = indent + line[len(head):]
 	}
 	p.line(line)
+}
+
+// InContext adds the name of a saved login, which may be "", to a suggested command of supervisorctl.
+func InContext(command, context string) string {
+	if arguments, ok := strings.CutPrefix(command, client); ok && context != "" {
+		return client + "--context " + console.QuoteWord(context) + " " + arguments
+	}
+	return command
 }
 
 // client begins each suggested command of supervisorctl.

@@ -28,6 +28,9 @@ func (r Record) isLocalChange() bool { return r.Kind == "config" && r.Event != "
 // Why writes the state of a subject, the cause, the last change and the next command. name is the subject as the
 // user has named it. app is nil unless the subject is a whole app.
 func (p Page) Why(name string, e Explanation, app *App) {
+	if app == nil {
+		e = withoutRepeats(e)
+	}
 	problems := e.Problems
 	switch {
 	case app != nil:
@@ -44,6 +47,9 @@ func (p Page) Why(name string, e Explanation, app *App) {
 		p.Paragraphs(strings.Join(e.SummaryLines(), "\n"))
 		problems = nil
 	}
+	for _, note := range e.Notes {
+		p.Text("", note.Text)
+	}
 	for _, problem := range problems {
 		p.line("")
 		p.problem(problem)
@@ -52,13 +58,21 @@ func (p Page) Why(name string, e Explanation, app *App) {
 		p.line("")
 	}
 	p.lastChange(e, app != nil)
+	for _, note := range e.Notes {
+		if note.Command != "" {
+			p.command("Next:", note.Command)
+			return
+		}
+	}
 	for _, problem := range e.Problems {
 		if c := problem.Command; c != "" && c != whyCommand(name) && c != whyCommand(e.Name) {
 			p.command(nextLabel(problem), c)
 			return
 		}
 	}
-	if len(e.Causes) > 0 || app != nil {
+	if len(e.Notes) > 0 {
+		p.Text("", "Next: correct the configuration, and load it with the command update")
+	} else if len(e.Causes) > 0 || app != nil {
 		p.command("Next:", client+"history "+console.QuoteWord(name))
 	}
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The data node of a sticky app shuts down cleanly for a reboot. The alert says that the app is down, but its next step does
-# not replace the data with an old copy. Neither the alert nor a command calls the node lost.
+# not replace the data with an old copy. Only the lines that scripts read call the node lost.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=2
@@ -17,6 +17,10 @@ wait "$(daemon "$home")"
 await "no alert has a safe next step" grep -qs 'Next: supervisorctl data shop' told
 ! grep -qE 'Next: supervisorctl data restore|is lost' told || wrong "a clean shutdown gives this alert: $(<told)"
 ends_with 2 'which was shut down.*Only if.*lose all writes.*data restore shop' sv "$via" doctor
-ends_with 0 "data on n$home .was shut down" sv "$via" data shop
+ends_with 0 "data on n$home .lost" sv "$via" data shop
+ends_with 1 "data on n$home .lost" sv "$via" apps shop
+for command in data apps; do
+	ends_with 0 "data on n$home .was shut down" on_terminal "$SUPERVISORCTL" -s "unix://$d/$via/s.sock" $command shop
+done
 ends_with 1 'which was shut down' ship "$via" v1
 right "the alert leads to a command that changes nothing"

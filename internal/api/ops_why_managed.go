@@ -1,0 +1,199 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// An idleReason says why nothing starts a process. Both fields may be empty.
+type idleReason struct {
+	// clause continues the headline of ops.why, and advice is a line of its own.
+	clause, advice string
+}
+
+// explainIdle returns why a STOPPED process of this node is not started. The cluster starts a managed process, so its
+// option autostart explains nothing.
+func (o *operations) explainIdle(local *supervisor.Process) idleReason {
+	if local.Info.State != process.Stopped || local.Spec.Replica != nil {
+		return idleReason{}
+	}
+	view, options := o.view(), o.clusterOptions()
+	p, hasRules := view.Process(local.Info.Namespec()), len(options.RulesFiles) > 0
+	isManaged := p != nil && view.Application(p.Namespec.Group).Rules.Managed
+	switch {
+	case local.Info.Disabled:
+		return idleReason{clause: "it is disabled", advice: "supervisorctl enable " + local.Spec.Program + " lets it start"}
+	case isManaged && p.Desired && len(p.Running) == 0:
+		return cmp.Or(explainClusterWait(view, options), explainDesired(view, p))
+	case !local.Info.Start.IsZero():
+		return idleReason{}
+	case isManaged && !p.RunsOnSchedule():
+		return explainUnusedCopy(view, p)
+	case local.Spec.Autostart:
+		return idleReason{}
+	case p == nil && hasRules: // The cluster learns of the processes shortly after the start of the daemon.
+		return explainClusterWait(view, options)
+	}
+	reason := idleReason{clause: "no user has started it, and it has autostart=false"}
+	if hasRules && !isManaged {
+		reason.advice = "the cluster does not start it, because no rule matches the application " + local.Spec.Group
+	}
+	return reason
+}
+
+// clusterOptions returns the cluster options in force. They are zero for a standalone daemon.
+func (o *operations) clusterOptions() *config.Supvisors {
+	if o.running == nil || o.running.Supvisors == nil {
+		return &config.Supvisors{}
+	}
+	return o.running.Supvisors
+}
+
+// addClusterWait adds the lines of explainClusterWait to an explanation.
+func (o *operations) addClusterWait(e *explanation) {
+	wait := explainClusterWait(o.view(), o.clusterOptions())
+	for _, line := range []string{wait.clause, wait.advice} {
+		if line != "" {
+			e.add(whyDetail, line)
+		}
+	}
+}
+
+// explainClusterWait returns the state of a cluster that starts no processes at present, and else the zero value.
+func explainClusterWait(view *cluster.View, options *config.Supvisors) idleReason {
+	if view.Self == nil {
+		return idleReason{}
+	}
+	state := view.Self.Modes.State
+	reason := idleReason{clause: "the cluster is in the state " + state.String()}
+	switch state {
+	case cluster.Distribution, cluster.Operation, cluster.Conciliation:
+		return idleReason{}
+	case cluster.Election:
+		reason.clause += ", and waits for its nodes to agree on a Master"
+	case cluster.Off, cluster.Synchronization:
+		var steps []string
+		if nicks := strings.Join(findAwaitedNodes(view, options), ", "); nicks != "" {
+			reason.clause += ", and waits for " + nicks
+			steps = append(steps, "start the daemon on "+nicks+", or run supervisorctl doctor if it runs already")
+		}
+		if slices.Contains(options.SynchroOptions, rules.SyncTimeout) {
+			steps = append(steps, fmt.Sprintf("synchro_timeout limits the wait to %.0f s", options.SynchroTimeout.Seconds()))
+		}
+		if slices.Contains(options.SynchroOptions, rules.SyncUser) {
+			steps = append(steps, "supervisorctl end_sync ends the wait")
+		}
+		reason.advice = strings.Join(steps, "; ")
+	}
+	return reason
+}
+
+// findAwaitedNodes returns the nicks of the other nodes that have not joined. If the core nodes suffice to end the
+// synchronization, it returns only those.
+func findAwaitedNodes(view *cluster.View, options *config.Supvisors) (nicks []string) {
+	needsOnlyCore := slices.Contains(options.SynchroOptions, rules.SyncCore) && len(options.CoreIdentifiers) > 0
+	for _, node := range view.Instances {
+		namesNode := func(name string) bool { return slices.Contains(view.Resolve(name), node) }
+		isNeeded := !needsOnlyCore || slices.ContainsFunc(options.CoreIdentifiers, namesNode)
+		hasLeft := slices.Contains(view.Self.Modes.Left, node.Identifier)
+		if isNeeded && !hasLeft && node != view.Self && node.State != cluster.InstanceRunning {
+			nicks = append(nicks, cmp.Or(node.Nick, node.Identifier))
+		}
+	}
+	return nicks
+}
+
+// explainDesired returns why a working cluster has not started a process that should run.
+func explainDesired(view *cluster.View, p *cluster.ProcessView) idleReason {
+	app := view.Application(p.Namespec.Group)
+	earlier := findUnfinishedStart(view, app, p)
+	if earlier == nil {
+		missing, _ := view.MissingProcess(app, p)
+		return idleReason{clause: missing.Reason}
+	}
+	goal := "to be RUNNING"
+	if earlier.Rules.WaitExit {
+		goal = "to exit (wait_exit)"
+	}
+	return idleReason{
+		clause: fmt.Sprintf("the start sequence waits for %s %s", earlier.Namespec, goal),
+		advice: doctor.WhyCommand(earlier.Namespec.String()) + " explains that process",
+	}
+}
+
+// findUnfinishedStart returns a process that precedes p in the start sequence and is still under way, or nil. The
+// applications wait for each other only in the state DISTRIBUTION.
+func findUnfinishedStart(
+	view *cluster.View, own *cluster.ApplicationView, p *cluster.ProcessView,
+) *cluster.ProcessView {
+	precedes := func(a, b int) bool { return 0 < a && a < b }
+	isDistributing := view.Self.Modes.State == cluster.Distribution
+	for _, app := range view.Applications {
+		isEarlierApp := isDistributing && precedes(app.Rules.StartSequence, own.Rules.StartSequence)
+		for _, q := range app.Processes {
+			isEarlier := isEarlierApp && q.Rules.StartSequence > 0 ||
+				app == own && precedes(q.Rules.StartSequence, p.Rules.StartSequence)
+			isUnderWay := q.State.IsRunning() && (q.State != process.Running || q.Rules.WaitExit)
+			if isEarlier && isUnderWay && q.FollowsSequence() {
+				return q
+			}
+		}
+	}
+	return nil
+}
+
+// explainUnusedCopy returns why this node has never started a managed process that the cluster does not lack.
+func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
+	app, latest := view.Application(p.Namespec.Group), doctor.LatestCopy(p)
+	start := "supervisorctl start_process CONFIG " + p.Namespec.String() + " starts it now"
+	switch {
+	case len(p.Running) > 0:
+		return idleReason{clause: "the cluster runs it on " + nameNode(view, p.Running[0])}
+	case p.StoppedByUser:
+		return idleReason{clause: "a user has stopped it or its application", advice: start}
+	case latest != nil:
+		return idleReason{clause: "it last ran on " + nameNode(view, latest.Identifier)}
+	case p.Rules.StartSequence <= 0:
+		return idleReason{
+			clause: "the rules give the program no start_sequence, so the cluster does not start it",
+			advice: start + "; supvisors check --rule " + p.Namespec.String() + " shows its rules",
+		}
+	case app.Rules.StartSequence <= 0:
+		return idleReason{
+			clause: "the rules give the application " + app.Name + " no start_sequence, so the cluster does not start it",
+			advice: "supervisorctl start_application CONFIG " + app.Name + " starts it now",
+		}
+	}
+	return idleReason{clause: "it has finished earlier, so the cluster does not start it again"}
+}
+
+// describeNodeRule returns a line with the rule that limits the nodes of a process which no node can take.
+func describeNodeRule(view *cluster.View, p *cluster.ProcessView) []string {
+	app, names := view.Application(p.Namespec.Group), p.Identifiers
+	if app.Rules.Distribution != rules.AllInstances {
+		names = app.Identifiers
+	}
+	missing, _ := view.MissingProcess(app, p)
+	if missing.Kind != cluster.MissingNoNode || len(names) == 0 || slices.Contains(names, "*") {
+		return nil
+	}
+	return []string{"the rule identifiers allows only " + strings.Join(names, ", ") +
+		"; supvisors check --rule " + p.Namespec.String() + " shows where it is set"}
+}
+
+// nameNode returns the nick of a node, or else its identifier.
+func nameNode(view *cluster.View, identifier string) string {
+	if node := view.Instance(identifier); node != nil {
+		return cmp.Or(node.Nick, identifier)
+	}
+	return identifier
+}

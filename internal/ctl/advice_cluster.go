@@ -1,0 +1,104 @@
+package ctl
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// This file has the advice about the cluster behind a node. It ignores the errors of its calls, which only mean that
+// there is less advice.
+
+// synchronizing is the state in which a cluster waits for its nodes.
+const synchronizing = "SYNCHRONIZATION"
+
+// adviseOnClusterRefusal prints the next step if the state or the rules of the cluster have refused a command.
+func (c *control) adviseOnClusterRefusal(ctx context.Context, err error) {
+	if isFault(err, rpc.NotManaged) {
+		c.advisef("No rule matches this application. Add it to the rules files, or use start and stop with 'GROUP:*'.")
+	}
+	if !isFault(err, rpc.BadSupvisorsState) || !isTerminal(c.errOut) {
+		return
+	}
+	server, _ := c.callRecord(ctx, "supvisors.get_supvisors_state")
+	switch server.text("fsm_statename") {
+	case synchronizing:
+		c.adviseOnSynchronization(ctx)
+	case "CONCILIATION":
+		c.advisef("A process runs on several nodes. supervisorctl conflicts lists the copies, and conciliate keeps one.")
+	}
+}
+
+// adviseOnSynchronization names the nodes that have not joined the cluster.
+func (c *control) adviseOnSynchronization(ctx context.Context) {
+	nodes, err := fetch[[]ops.Node](ctx, c, "ops.nodes")
+	if err != nil {
+		return
+	}
+	var absent []string
+	for _, n := range nodes {
+		if slices.Contains(absentStates, n.State) {
+			absent = append(absent, n.Name)
+		}
+	}
+	if len(absent) == 0 {
+		c.advisef("The cluster waits in %s until one of its synchro_options is met.", synchronizing)
+		return
+	}
+	c.advisef("The cluster waits in %s, and lacks %s. Start the daemon there, or run: supervisorctl doctor",
+		synchronizing, strings.Join(absent, ", "))
+}
+
+// adviseOnOtherNodes says what other nodes run, after a terminal has got the rows of only one node. It asks no other
+// node, so that one which hangs cannot delay the command.
+func (s *statusReport) adviseOnOtherNodes(ctx context.Context, rows []statusRow) {
+	c := s.c
+	mayMislead := wantsAll(s.names) || slices.ContainsFunc(rows, statusRow.isStopped)
+	if !isTerminal(c.out) || c.hidesAdvice || !s.isOfServer || !mayMislead {
+		return
+	}
+	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
+	defer cancel()
+	server, err := c.callRecord(ctx, "supvisors.get_supvisors_state")
+	if err != nil {
+		return
+	}
+	if server.text("fsm_statename") == synchronizing {
+		c.adviseOnSynchronization(ctx)
+		return
+	}
+	remote := c.fetchRemoteProcesses(ctx, server.text("identifier"))
+	for _, r := range rows {
+		if nodes := remote[r.namespec()]; r.isStopped() && nodes != nil && !c.replicas.Has(r.namespec()) {
+			c.advisef("%s: it runs on %s", r.namespec(), strings.Join(nodes, ", "))
+		}
+	}
+	if copies := slices.Concat(slices.Collect(maps.Values(remote))...); len(copies) > 0 && wantsAll(s.names) {
+		c.advisef("This is only %s. Other nodes run %d more: supervisorctl status --nodes all",
+			server.text("nick_identifier"), len(copies))
+	}
+}
+
+// fetchRemoteProcesses returns, for each process, the nicks of the nodes other than the server on which it runs.
+func (c *control) fetchRemoteProcesses(ctx context.Context, server string) map[string][]string {
+	nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info")
+	nicks := map[string]string{}
+	for _, node := range nodes {
+		nicks[node.text("identifier")] = node.text("nick_identifier")
+	}
+	processes, _ := c.callRecords(ctx, "supvisors.get_all_process_info")
+	remote := map[string][]string{}
+	for _, p := range processes {
+		for _, identifier := range p.strings("identifiers") {
+			if nick := nicks[identifier]; nick != "" && identifier != server {
+				remote[p.clusterName()] = append(remote[p.clusterName()], nick)
+			}
+		}
+	}
+	return remote
+}
