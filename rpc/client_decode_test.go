@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-func TestIsFlatStruct(t *testing.T) {
+func TestKoloSupportsTarget(t *testing.T) {
+	type tree []tree
 	var none *Fault
 	for _, c := range []struct {
 		target any
@@ -20,22 +21,27 @@ func TestIsFlatStruct(t *testing.T) {
 		{none, false},
 		{nil, false},
 		{Fault{}, false},
-		{new(int), false},
+		{new(int), true},
 		{new(any), false},
-		{new([]Fault), false},
+		{new([]Fault), true},
+		{new(map[string][]string), true},
+		{new(map[StartingStrategy]int), false},
+		{new(Map), false},
+		{new(tree), false},
+		{&Fault{Text: "earlier"}, false},
 		{new(everything), false},
 		{new(struct{ base }), false},
 		{new(struct{ At time.Time }), false},
 		{new(struct{ V any }), false},
 		{new(struct{ N uint }), false},
 	} {
-		if got := isFlatStruct(c.target); got != c.want {
+		if got := koloSupportsTarget(c.target); got != c.want {
 			t.Errorf("%T: %v", c.target, got)
 		}
 	}
 }
 
-// flat has a field of each type that is decoded with kolo/xmlrpc.
+// flat has a field of each scalar type that is decoded with kolo/xmlrpc.
 type flat struct {
 	S string  `xmlrpc:"s"`
 	I int     `xmlrpc:"i"`
@@ -64,7 +70,7 @@ func TestBothDecodersAgree(t *testing.T) {
 			t.Fatal(err)
 		}
 		var kolo, own flat
-		if err := decodeFlat(&kolo, doc); err != nil {
+		if err := decodeWithKolo(&kolo, doc); err != nil {
 			t.Fatalf("kolo: %v in %s", err, doc)
 		}
 		value, err := DecodeReply(doc)
@@ -90,7 +96,7 @@ func TestKoloIsNotTheLastWord(t *testing.T) {
 		"int for a float":   {"<double>0.0</double>", "<int>0</int>"},
 	} {
 		doc := []byte(strings.Replace(string(good), c.old, c.now, 1))
-		if err := decodeFlat(new(flat), doc); err == nil {
+		if err := decodeWithKolo(new(flat), doc); err == nil {
 			t.Errorf("%s: kolo takes it now", name)
 		}
 		var got flat
@@ -114,5 +120,34 @@ func TestDecodeIntoFaults(t *testing.T) {
 		if err := decodeInto(out, []byte("<html>")); !errors.As(err, &syntax) {
 			t.Errorf("%T: got %v, want a syntax error", out, err)
 		}
+	}
+}
+
+func mustReply(t *testing.T, value any) []byte {
+	t.Helper()
+	reply, err := EncodeReply(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return reply
+}
+
+// kolo/xmlrpc would decode these values wrongly.
+func TestDecodeIntoAvoidsMistakesOfKolo(t *testing.T) {
+	good := string(mustReply(t, flat{S: "@", I: 1}))
+	for value, want := range map[string]string{
+		"":                                "",
+		" a ":                             " a ",
+		"<base64>YQ==</base64>":           "a",
+		"<string>a<![CDATA[b]]></string>": "ab",
+	} {
+		var got flat
+		err := decodeInto(&got, []byte(strings.Replace(good, "<string>@</string>", value, 1)))
+		if err != nil || got != (flat{S: want, I: 1}) {
+			t.Errorf("%q: got %+v, %v; want the string %q", value, got, err, want)
+		}
+	}
+	if err := decodeInto(new(flat), []byte(strings.TrimSuffix(good, replyEnd))); err == nil {
+		t.Error("incomplete response: got no error")
 	}
 }

@@ -7,6 +7,13 @@
 // results, such as [Client.GetAllProcessInfo] and [Client.StartProcess]. [Client.Call] calls any other method by
 // name. An error that the server reports is a [*Fault] with a code such as [BadName].
 //
+// # Calling a cluster
+//
+// Any node answers for its whole cluster, through methods such as [Client.GetSupvisorsState] and
+// [Client.StartApplication]. They call the namespace supvisors, and also work with Python Supvisors 0.19. Where
+// Supervisor has a method of the same name, the cluster's method has the word Cluster in its name, as in
+// [Client.StartClusterProcess]. A call that the cluster's state does not allow results in a [BadSupvisorsState] fault.
+//
 // # Serving methods
 //
 // A [Method] describes one method and holds its implementation. [NewTable] collects methods in a [Table], and a

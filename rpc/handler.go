@@ -48,7 +48,7 @@ type Handler struct {
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, status, err := h.readBody(w, r)
 	if status != 0 {
-		http.Error(w, http.StatusText(status), status)
+		writeStatus(w, status)
 		return
 	}
 	w.Header().Set("Content-Type", "text/xml")
@@ -136,11 +136,20 @@ func (h *Handler) rejectRequest(w http.ResponseWriter, r *http.Request, err erro
 		exceedsLimit = true
 	}
 	if !exceedsLimit {
-		http.Error(w, http.StatusText(http.StatusBadRequest), http.StatusBadRequest)
+		writeStatus(w, http.StatusBadRequest)
 		return
 	}
 	response := responseEncoder{w: w, buf: EncodeFault(fault)}
 	_ = response.finish() // An error means that the client has disconnected, so it cannot be reported.
+}
+
+// writeStatus writes an HTTP error. Advice has its own line, because clients read the first as StatusError.Message.
+func writeStatus(w http.ResponseWriter, status int) {
+	text := http.StatusText(status)
+	if status == http.StatusBadRequest {
+		text += "\nPOST a well-formed XML-RPC call here. For JSON, use the REST API, which a node lists at /swagger/."
+	}
+	http.Error(w, text, status)
 }
 
 // readBody reads the request body. If it rejects the request, it returns either a non-zero HTTP status, or the

@@ -84,7 +84,8 @@ func TestGuidesWithDemo(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "/usr/bin/python3", "/usr/bin/prometheus", "/usr/bin/promtool")
 	binaries := daemontest.NewHost(t).Dir
-	buildtest.Programs(t, binaries, "supvisors", "supervisorctl", "examples/shop", "examples/quickstart/demo")
+	buildtest.Programs(t, binaries, "supvisors", "supervisorctl", "examples/shop", "examples/quickstart/demo",
+		"examples/clients/goclient")
 	laptop := newMachine(t, "laptop", binaries)
 	laptop.sh("mkdir -p examples/quickstart/shop examples/quickstart/run")
 	for _, name := range []string{"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf"} {
@@ -101,6 +102,8 @@ func TestGuidesWithDemo(t *testing.T) {
 		text, _ := splitPage(t, name, securedHeading)
 		laptop.playGuide(text)
 	}
+	text, _ := splitPage(t, "start/go.md", "\n## Write a program\n")
+	laptop.playGuide(strings.ReplaceAll(text, "go run ./examples/clients/", ""))
 }
 
 // newMachineBehindNAT returns a machine that can neither resolve the names of the tutorial's hosts nor reach their
