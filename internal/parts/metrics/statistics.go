@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -28,7 +29,10 @@ func (s sink) host(h *stats.HostSample) {
 		s.put(hostWritten, float64(io[1])*kibibit, name)
 	}
 	for name, usage := range h.DiskUsage {
-		s.put(hostFilesystem, float64(usage)/percent, name)
+		// A read-only image is always full, and would raise false alerts.
+		if !slices.Contains(h.ReadOnly, name) {
+			s.put(hostFilesystem, float64(usage)/percent, name)
+		}
 	}
 }
 

@@ -506,6 +506,6 @@ var table = [families]definition{
 		name:   "supvisors_host_filesystem_ratio",
 		kind:   gauge,
 		labels: []string{"mountpoint"},
-		help:   "Used fraction of the file system space that is available to unprivileged users.",
+		help:   "Used fraction of the space on a writable file system that is available to unprivileged users.",
 	},
 }

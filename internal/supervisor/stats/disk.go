@@ -21,14 +21,26 @@ const statfsTimeout = 200 * time.Millisecond
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
 // partitions returns the mount points of device-backed file systems, as Supvisors does. It includes zfs, and
-// excludes tmpfs, cgroups and network file systems.
-func partitions(proc procfs.FS, root string) ([]string, error) {
+// excludes tmpfs, cgroups and network file systems. The second result lists those that are read-only.
+func partitions(proc procfs.FS, root string) (points, readOnly []string, err error) {
 	mounts, err := deviceMounts(proc, root)
-	var points []string
 	for _, m := range mounts {
-		points = append(points, unescape.Replace(m.MountPoint))
+		point := unescape.Replace(m.MountPoint)
+		points = append(points, point)
+		// A later mount hides an earlier one at the same point.
+		readOnly = slices.DeleteFunc(readOnly, func(hidden string) bool { return hidden == point })
+		if isReadOnly(m) {
+			readOnly = append(readOnly, point)
+		}
 	}
-	return points, err
+	return points, readOnly, err
+}
+
+// isReadOnly reports whether the file system itself is read-only, as the image of a snap is. A read-only mount of a
+// writable file system does not count, because other mounts can still fill it.
+func isReadOnly(m *procfs.MountInfo) bool {
+	_, ok := m.SuperOptions["ro"]
+	return ok
 }
 
 // deviceMounts returns the mounts of the file systems that partitions describes.

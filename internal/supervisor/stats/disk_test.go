@@ -20,9 +20,26 @@ func TestPartitions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := partitions(fs, p.dir)
+	got, _, err := partitions(fs, p.dir)
 	if want := []string{"/", "/tank", "/a b\\c\td\ne"}; err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%q, %v, want %q", got, err, want)
+	}
+}
+
+func TestReadOnlyPartitions(t *testing.T) {
+	p := newFakeProc(t)
+	p.write("self/mountinfo", `20 1 254:0 / /view ro - ext4 /dev/vda rw
+21 1 7:0 / /image ro - ext4 /dev/loop0 ro
+22 1 7:1 / /covered ro - ext4 /dev/loop1 ro
+23 22 254:1 / /covered rw - ext4 /dev/vdb rw
+`)
+	fs, err := procfs.NewFS(p.dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, got, err := partitions(fs, p.dir)
+	if want := []string{"/image"}; err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
 

@@ -36,6 +36,8 @@ type hostMeasure struct {
 	net   map[string]transfer
 	disk  map[string]transfer
 	usage map[string]Float // percent
+	// readOnly lists the mount points of read-only file systems.
+	readOnly []string
 }
 
 type cpuTimes struct{ work, idle float64 } // seconds
@@ -116,11 +118,12 @@ func (h *hostSampler) measure(at instant) (*hostMeasure, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read block devices: %w", err)
 	}
-	mounts, err := partitions(proc, h.proc)
+	mounts, readOnly, err := partitions(proc, h.proc)
 	if err != nil {
 		return nil, fmt.Errorf("read mounts: %w", err)
 	}
 	m.usage = h.usage.measure(mounts)
+	m.readOnly = readOnly
 	return m, nil
 }
 

@@ -62,9 +62,8 @@ func (m *HostMeter) listDisks(proc procfs.FS) []string {
 		isListed[mounts[i].MajorMinorVer] = true
 	}
 	for _, mount := range mounts {
-		_, isReadOnly := mount.SuperOptions["ro"]
 		point := unescape.Replace(mount.MountPoint)
-		if isReadOnly || isListed[mount.MajorMinorVer] || slices.Contains(points, point) {
+		if isReadOnly(mount) || isListed[mount.MajorMinorVer] || slices.Contains(points, point) {
 			continue
 		}
 		isListed[mount.MajorMinorVer] = true

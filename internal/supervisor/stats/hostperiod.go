@@ -39,6 +39,7 @@ func (p *hostPeriod) push(m *hostMeasure) (HostSample, bool) {
 		NetIO:        rates(p.last.net, m.net, seconds),
 		DiskIO:       rates(p.last.disk, m.disk, seconds),
 		DiskUsage:    m.usage,
+		ReadOnly:     m.readOnly,
 	}
 	p.last = m
 	p.samples.push(sample)

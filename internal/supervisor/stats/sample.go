@@ -30,6 +30,8 @@ type HostSample struct {
 	DiskIO map[string][2]Float `json:"disk_io"`
 	// DiskUsage holds the percentage of used space for each mount point on a block device.
 	DiskUsage map[string]Float `json:"disk_usage"`
+	// ReadOnly lists the mount points of read-only file systems. It is not sent to clients or other nodes.
+	ReadOnly []string `json:"-"`
 }
 
 // Header returns hstats.
