@@ -46,8 +46,10 @@ rm -rf "$run"
 find "$SUPVISORS_PHP_STATE/tmp" -type f -mtime +10 -delete 2>/dev/null || true
 cd "$run"
 touch empty.txt
-socket=$run/php-fpm.sock
-[ ! -d /proc/self/cwd ] || socket=/proc/self/cwd/php-fpm.sock # The path of a socket must be short.
+# The path of a socket must be short, and a path in Apache's expressions must have no apostrophe.
+short_run=/proc/self/cwd
+[ -d $short_run ] || short_run=$run
+socket=$short_run/php-fpm.sock
 
 command=("$apache" -D FOREGROUND -d "$app" -f "$here/httpd.conf")
 [ "$root" != "$app" ] || command+=(-D ROOT_IS_PROJECT)
@@ -86,7 +88,7 @@ done < <(find "$root" -name node_modules -prune -o -type l -print0) >shared.conf
 root_pattern=$(quote "$root")
 is_shared="%{REQUEST_FILENAME} =~ m,^$root_pattern(/[^/]+){17},"
 for depth in {1..16}; do
-	is_shared+=" || (%{REQUEST_FILENAME} =~ m,^($root_pattern(/[^/]+){$depth}), && -L \$1 && ! -e '$run/links\$1/.internal')"
+	is_shared+=" || (%{REQUEST_FILENAME} =~ m,^($root_pattern(/[^/]+){$depth}), && -L \$1 && ! -e '$short_run/links\$1/.internal')"
 done
 
 # stop ends Apache, and then php-fpm. With these signals, each first finishes its requests.
@@ -114,10 +116,19 @@ done
 for name in $(compgen -e); do
 	[[ $name =~ ^(PATH|PORT|TZ|LD_LIBRARY_PATH|SUPERVISOR_.*)$ ]] || export -n "${name?}"
 done
-# Apache would log these usual directives at every request, although the site does not need them.
-noise='Unknown directive (php_|Index)|(Options|Handler|RemoveType) in \.htaccess forbidden|Command line:'
+
+# filter_log drops the lines that Apache logs at every request about usual directives which the site does not need.
+# BusyBox's grep cannot do this without buffering.
+filter_log() {
+	local LC_ALL=C line
+	local noise='Unknown directive (php_|Index)|(Options|Handler|RemoveType) in \.htaccess forbidden|Command line:'
+	shopt -s nocasematch
+	while IFS= read -r line || [ -n "$line" ]; do
+		[[ $line =~ $noise ]] || printf '%s\n' "$line"
+	done
+}
 SERVE_ROOT=$root SERVE_ROOT_PATTERN=$root_pattern SERVE_IS_SHARED="($is_shared)" SERVE_RUN=$run SERVE_SOCKET=$socket \
-	TMPDIR=$run "${command[@]}" 2> >(grep --line-buffered -aEiv "$noise" >&2) &
+	TMPDIR=$run "${command[@]}" 2> >(filter_log >&2) &
 apache_pid=$!
 
 wait -n || true
