@@ -17,7 +17,7 @@ from network import inside
 from recipe_page import Page
 
 DNS = "127.0.0.1:8053"
-PROVIDER = f"--dns exec --dns.resolvers {DNS} --dns.disable-cp --server https://127.0.0.1:14000/dir"
+PROVIDER = f"--dns exec --dns.resolvers {DNS} --server https://127.0.0.1:14000/dir"
 # lego calls this script with "present" or "cleanup", the name of the record, and its value.
 DNS_HOOK = r"""#!/bin/sh -e
 [ "$DO_AUTH_TOKEN" = right ]
@@ -74,7 +74,8 @@ def edit(name: str, old: str, new: str) -> None:
 
 
 def main() -> None:
-    require("lego")
+    usage = subprocess.check_output([require("lego"), "run", "--help"], text=True)
+    no_propagation_check = "--dns.propagation.wait 1s" if "--dns.propagation.wait" in usage else "--dns.disable-cp"
     page = Page("apps/recipes/wildcard.md")
     hosts.CONFIG += "[ingress]\nacme=none\n"
     sh("mount -n -t tmpfs -o mode=755 tmpfs /usr/local/sbin")
@@ -89,7 +90,7 @@ def main() -> None:
     host.roll_out("deploy shop --soak 0")
 
     page.write_files(FOLDER, "shop-cert/supvisors.conf", "shop-cert/renew")
-    edit("shop-cert/renew", "--dns digitalocean", PROVIDER)
+    edit("shop-cert/renew", "--dns digitalocean", f"{PROVIDER} {no_propagation_check}")
     hook = Path(FOLDER, "dns-hook")
     hook.write_text(DNS_HOOK)
     hook.chmod(0o755)
@@ -106,7 +107,7 @@ def main() -> None:
         wrong("a certificate was renewed before it was due")
 
     host.must("secret set shop-cert DO_AUTH_TOKEN", "revoked")
-    edit("shop-cert/renew", "--days 30", "--days 9999")
+    edit("shop-cert/renew", "days 30", "days 9999")
     host.roll_out("deploy shop-cert --soak 0")
     host.ctl("start shop-cert:renew")
     wait(lambda: "shop-cert:renew" in host.ctl("doctor").text, "doctor to report the failed job")
