@@ -72,4 +72,6 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
+      # The container's user does not own the checkout, so Git would refuse to tell Go the commit.
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: make nightly ONLY=platforms
