@@ -20,19 +20,20 @@ func DescribeRoutes(m *rpc.Method) (lines []string) {
 		list = []variant{{}}
 	}
 	for _, v := range list {
-		lines = append(lines, newRoute(m, v).describe())
+		lines = append(lines, newRoute(m, v).describe(""))
 	}
 	return lines
 }
 
-func (r *route) describe() string {
+// describe returns the line for a route that clients reach below a path prefix.
+func (r *route) describe(prefix string) string {
 	var query []string
 	for _, p := range r.documentedParams() {
 		if p.where == "query" {
 			query = append(query, p.name)
 		}
 	}
-	line := r.verb + " " + r.path
+	line := r.verb + " " + prefix + r.path
 	if query != nil {
 		line += "{?" + strings.Join(query, ",") + "}"
 	}

@@ -14,8 +14,8 @@
 // # Responses
 //
 // A successful response has the method's result as its body, without an envelope. An error response is a JSON
-// object with a message and, for an RPC fault, the fault code. When a client disconnects, the context of its
-// call is canceled.
+// object with a message and, for an RPC fault, the fault code. It may also have a hint with the next step.
+// When a client disconnects, the context of its call is canceled.
 //
 // # Security
 //

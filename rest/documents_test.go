@@ -46,7 +46,8 @@ func TestOpenAPI(t *testing.T) {
 		!p.Required {
 		t.Errorf("strategy: %+v", p)
 	}
-	if p := start.Parameters.GetByInAndName("query", "wait"); p == nil || p.Schema.Value.Default != true || p.Required {
+	if p := start.Parameters.GetByInAndName("query", "wait"); p == nil || p.Schema.Value.Default != true ||
+		p.Required || p.Example != nil {
 		t.Errorf("wait: %+v", p)
 	}
 	info := doc.Components.Schemas["ClusterProcessInfo"].Value
@@ -156,5 +157,16 @@ func TestSwaggerUI(t *testing.T) {
 	}
 	if got := s.do("GET", "/swagger", ""); got.StatusCode != 301 || got.Header.Get("Location") != "swagger/" {
 		t.Errorf("%s %s", got.Status, got.Header)
+	}
+}
+
+func TestOpenAPIMergesVerbsOfAPath(t *testing.T) {
+	s := newSite(t, func(c *rest.Config) {
+		c.RawRoutes = []rest.RawRoute{{Verb: "POST", Path: "/ops/x", ID: "a"}, {Verb: "PUT", Path: "/ops/x", ID: "b"}}
+	})
+	var doc struct{ Paths map[string]map[string]any }
+	err := json.Unmarshal([]byte(s.do("GET", "/openapi.json", "").Text), &doc)
+	if got := doc.Paths["/ops/x"]; err != nil || len(got) != 2 {
+		t.Errorf("got %v, %v; want two operations", got, err)
 	}
 }

@@ -134,7 +134,8 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (g *Gateway) notFound(w http.ResponseWriter, r *http.Request) {
-	g.writeError(w, http.StatusNotFound, "unknown path "+r.URL.EscapedPath())
+	path := r.URL.EscapedPath()
+	g.writeJSON(w, http.StatusNotFound, failure{Message: "unknown path " + path, Hint: g.suggestPath(path)})
 }
 
 // requireVerb restricts h to one HTTP method, where GET also allows HEAD. It answers OPTIONS with the allowed
@@ -148,7 +149,10 @@ func (g *Gateway) requireVerb(verb string, h http.HandlerFunc) http.Handler {
 		if r.Method == verb || verb == http.MethodGet && r.Method == http.MethodHead {
 			h(w, r)
 		} else if !respond.Options(w, r, allow) {
-			g.writeError(w, http.StatusMethodNotAllowed, "The method is not allowed for the requested URL.")
+			g.writeJSON(w, http.StatusMethodNotAllowed, failure{
+				Message: "The method is not allowed for the requested URL.",
+				Hint:    suggestVerb(verb),
+			})
 		}
 	})
 }
@@ -265,7 +269,8 @@ func (g *Gateway) serveRPC(w http.ResponseWriter, req *http.Request) {
 		}
 		params, isList := in.body.([]any)
 		if in.body != nil && !isList {
-			g.writeFault(w, rpc.NewFault(rpc.IncorrectParameters, "the body is not an array of parameters"))
+			fault := rpc.NewFault(rpc.IncorrectParameters, "the body is not an array of parameters")
+			g.writeFaultWithHint(w, fault, arrayHint)
 			return nil, false
 		}
 		return params, true

@@ -229,7 +229,8 @@ func TestRoutes(t *testing.T) {
 		other := map[string]string{"GET": "POST", "POST": "GET"}[verb]
 		wrong := s.do(other, path, "")
 		if wrong.StatusCode != 405 || !strings.Contains(wrong.Header.Get("Allow"), verb) ||
-			wrong.Text != `{"message": "The method is not allowed for the requested URL."}`+"\n" {
+			!strings.HasPrefix(wrong.Text,
+				`{"message": "The method is not allowed for the requested URL.", "hint": "Use `+verb) {
 			t.Errorf("%s %s: %s %q", other, path, wrong.Status, wrong.Text)
 		}
 		if head := s.do("HEAD", path, ""); (head.StatusCode == 200) != (verb == "GET") || head.Text != "" {

@@ -80,6 +80,7 @@ func (g *Gateway) readInput(w http.ResponseWriter, r *http.Request, kind bodyKin
 			g.writeJSON(w, http.StatusBadRequest, failure{
 				Message: "INCORRECT_PARAMETERS: the body is not JSON: " + err.Error(),
 				Code:    rpc.IncorrectParameters,
+				Hint:    suggestBody(r.URL.Path),
 			})
 			return nil, false
 		}

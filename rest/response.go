@@ -12,6 +12,8 @@ import (
 type failure struct {
 	Message string `xmlrpc:"message"`
 	Code    int    `xmlrpc:"code,omitempty"` // Code is the RPC fault code, or 0 if the error is not a fault.
+	// Hint tells a person what to do next. It is separate from Message, which scripts may compare.
+	Hint string `xmlrpc:"hint,omitempty"`
 }
 
 // headerFault is the response header that carries the symbolic name of an RPC fault.
@@ -47,19 +49,26 @@ func (g *Gateway) writeCallError(w http.ResponseWriter, name string, err error) 
 		g.writeJSON(w, http.StatusInternalServerError, failure{Message: err.Error(), Code: rpc.Failed})
 		return
 	}
-	if _, known := g.cfg.Table.Lookup(name); known && fault.Code == rpc.UnknownMethod {
+	switch _, known := g.cfg.Table.Lookup(name); {
+	case fault.Code != rpc.UnknownMethod:
+		g.writeFault(w, fault)
+	case known:
 		w.Header().Set(headerFault, rpc.FaultName(fault.Code))
 		g.writeJSON(w, http.StatusNotImplemented, failure{
 			Message: "UNKNOWN_METHOD: the daemon has no method " + name,
 			Code:    fault.Code,
 		})
-		return
+	default:
+		g.writeFaultWithHint(w, fault, g.suggestMethod(name))
 	}
-	g.writeFault(w, fault)
 }
 
 // writeFault writes an RPC fault as an HTTP error response.
 func (g *Gateway) writeFault(w http.ResponseWriter, fault *rpc.Fault) {
+	g.writeFaultWithHint(w, fault, "")
+}
+
+func (g *Gateway) writeFaultWithHint(w http.ResponseWriter, fault *rpc.Fault, hint string) {
 	status, rich := richStatus[fault.Code]
 	switch {
 	case fault.Code == rpc.Forbidden:
@@ -71,7 +80,7 @@ func (g *Gateway) writeFault(w http.ResponseWriter, fault *rpc.Fault) {
 		status = http.StatusBadRequest
 	}
 	w.Header().Set(headerFault, rpc.FaultName(fault.Code))
-	g.writeJSON(w, status, failure{Message: fault.Text, Code: fault.Code})
+	g.writeJSON(w, status, failure{Message: fault.Text, Code: fault.Code, Hint: hint})
 }
 
 // writeError writes an error response for a request that did not lead to an RPC call.
@@ -82,7 +91,8 @@ func (g *Gateway) writeError(w http.ResponseWriter, status int, message string) 
 // Unauthorized writes a 401 response that asks the client for HTTP Basic authentication.
 func Unauthorized(w http.ResponseWriter) {
 	w.Header().Set("WWW-Authenticate", `Basic realm="default"`)
-	sendJSON(w, http.StatusUnauthorized, []byte(`{"message": "Unauthorized"}`+"\n"))
+	data, _ := rpc.AppendJSON(nil, failure{Message: "Unauthorized", Hint: loginHint}) // Encoding strings cannot fail.
+	sendJSON(w, http.StatusUnauthorized, append(data, '\n'))
 }
 
 // TooManyRequests writes a 429 response with the given message. The caller sets the Retry-After header.

@@ -216,8 +216,6 @@ func (r *route) namedParams() (all []documentedParam) {
 	return all
 }
 
-func lowerVerb(verb string) string { return strings.ToLower(verb) }
-
 // call describes one entry of a system.multicall request. The type name appears in the API documents.
 type call struct {
 	MethodName string `xmlrpc:"methodName"`

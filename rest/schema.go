@@ -99,7 +99,11 @@ func (s *schemaBuilder) structRef(t reflect.Type) rpc.Map {
 				required = append(required, f.Name)
 			}
 		}
-		s.definitions[name] = object("type", "object", "properties", properties, "required", required)
+		definition := object("type", "object", "properties", properties)
+		if len(required) > 0 { // Swagger 2.0 forbids an empty list.
+			definition = append(definition, rpc.Member{Name: "required", Value: required})
+		}
+		s.definitions[name] = definition
 	}
 	return object("$ref", s.prefix+name)
 }
@@ -145,6 +149,8 @@ func exampleValue(p *rpc.Param, name string) any {
 		return 1
 	case p.TypeWord() == "double":
 		return 5.0
+	case p.Kind == rpc.Boolean:
+		return true
 	}
 	examples := map[string]string{
 		"namespec":         "shop:cart",

@@ -61,7 +61,9 @@ func TestOneLogin(t *testing.T) {
 
 // A REST client without credentials gets the 401 response in JSON.
 func TestLoginOfREST(t *testing.T) {
-	for json, want := range map[bool]string{true: `{"message": "Unauthorized"}` + "\n", false: "Unauthorized\n"} {
+	const unauthorized = `{"message": "Unauthorized", "hint": "Send a valid login (curl -u USER:PASSWORD) or token ` +
+		`(curl --oauth2-bearer TOKEN). An admin creates a token with supervisorctl token create."}` + "\n"
+	for json, want := range map[bool]string{true: unauthorized, false: "Unauthorized\n"} {
 		w := httptest.NewRecorder()
 		require(http.NotFoundHandler(), config.Login{Username: "u", Password: "p"}, json).ServeHTTP(w,
 			httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))

@@ -93,16 +93,20 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		view(w, r)
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
-		p.fail(w, http.StatusBadRequest, http.StatusText(http.StatusBadRequest))
+		p.fail(w, http.StatusBadRequest, "Bad Request. "+routesHint)
 	case isView:
 		r.ParseForm() // malformed parameters are ignored
 		view(w, r)
 	case isFile:
 		file.serve(w, r)
 	default:
-		p.fail(w, http.StatusNotFound, http.StatusText(http.StatusNotFound))
+		p.fail(w, http.StatusNotFound, "Not Found. "+routesHint)
 	}
 }
+
+// routesHint helps API clients, whose mistaken requests arrive here because no other route matches them.
+const routesHint = "The page /swagger/ lists the REST routes of this port, and XML-RPC is at /RPC2. The device API " +
+	"and the agent API are served only on the port of a [rest] section with apis=device or apis=agent"
 
 // securityHeaders are set on every response. They allow only style sheets and images from this site, and no
 // scripts.

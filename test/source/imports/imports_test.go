@@ -55,7 +55,7 @@ var imports = []subsystem{
 	{"internal/heartbeat", nil},
 	{"internal/process", []string{"internal/legacy"}},
 	{"internal/listener", nil},
-	{"rest", []string{"internal/listener", "rpc"}},
+	{"rest", []string{"internal/listener", "internal/process/pattern", "rpc"}},
 	{"internal/config/lint", []string{"internal/config", "internal/listener", "internal/process", "internal/supervisor", "rules"}},
 	{"internal/config", []string{"internal/archive/gitignore", "internal/process", "rules"}},
 	{"internal/cluster", []string{"internal/legacy", "internal/process", "rules"}},

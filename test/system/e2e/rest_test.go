@@ -70,6 +70,8 @@ func TestREST(t *testing.T) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", h.Path("sock"))
 	}}}
 	const running = `{"statecode": 1, "statename": "RUNNING"}` + "\n"
+	const unauthorized = `{"message": "Unauthorized", "hint": "Send a valid login (curl -u USER:PASSWORD) or token ` +
+		`(curl --oauth2-bearer TOKEN). An admin creates a token with supervisorctl token create."}` + "\n"
 	for _, tt := range []struct {
 		name    string
 		client  *http.Client
@@ -80,11 +82,11 @@ func TestREST(t *testing.T) {
 		text    string // "" for any
 	}{
 		{"the node", nil, "GET", node + "/supervisor/getState", []string{"Authorization", "u:p"}, 200, running},
-		{"the node without a login", nil, "GET", node + "/supervisor/getState", nil, 401, `{"message": "Unauthorized"}` + "\n"},
+		{"the node without a login", nil, "GET", node + "/supervisor/getState", nil, 401, unauthorized},
 		{"metrics of the node without a login", nil, "GET", node + "/metrics", nil, 401, "Unauthorized\n"},
 		{"the socket of the node", socket, "GET", file + "/supervisor/getState", nil, 200, running},
 		{"a listener", nil, "GET", own + "/supervisor/getState", []string{"Authorization", "r:q"}, 200, running},
-		{"a listener with the login of another", nil, "GET", own + "/supervisor/getState", []string{"Authorization", "u:p"}, 401, `{"message": "Unauthorized"}` + "\n"},
+		{"a listener with the login of another", nil, "GET", own + "/supervisor/getState", []string{"Authorization", "u:p"}, 401, unauthorized},
 		{"a listener without its prefix", nil, "GET", "http://127.0.0.1:" + open + "/supervisor/getState", []string{"Authorization", "r:q"}, 404, ""},
 		{"a rich fault", nil, "GET", own + "/supervisor/getProcessInfo/x", []string{"Authorization", "r:q"}, 404, `{"message": "BAD_NAME: x", "code": 10}` + "\n"},
 		{"a plain fault", nil, "GET", node + "/supervisor/getProcessInfo/x", []string{"Authorization", "u:p"}, 400, `{"message": "BAD_NAME: x", "code": 10}` + "\n"},
