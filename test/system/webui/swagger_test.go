@@ -33,6 +33,9 @@ func TestSwaggerUI(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tb := b.tab(t)
 			tb.do(chromedp.Navigate(site + "/swagger/"))
+			// Each click renders all visible operations again, so the test closes the two largest groups.
+			tb.until("the groups are closed",
+				`['ops', 'supvisors'].map((tag) => ui.layoutActions.show(['operations-tag', tag], false))`)
 			executeOperation(tb, "supervisor-get_supervisor_getState", "RUNNING")
 			executeOperation(tb, "supervisor-post_supervisor_startAllProcesses", "loose")
 			tb.until("the page shows no error", `!T.find('.errors-wrapper')`)

@@ -24,7 +24,8 @@ soon scrape || wrong "the metrics lack the writable disk"
 cat >test.yml <<X
 rule_files: ['$alerts']
 tests:
-  - input_series:
+  - interval: 1m
+    input_series:
 $(sed -E "/^supvisors_/!d; /mountpoint=/{/\/mnt\//!d}; s/(.*) (.*)/      - {series: '\1', values: '\2x60'}/" metrics)
     promql_expr_test:
       - expr: count by (alertname, mountpoint) (ALERTS)
