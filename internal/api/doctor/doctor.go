@@ -3,7 +3,6 @@ package doctor
 import (
 	"cmp"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 )
@@ -146,85 +145,6 @@ const (
 	Error   Severity = "error"
 	Warning Severity = "warning"
 )
-
-// Check identifies the diagnostic check that found a Problem.
-type Check string
-
-// These are the diagnostic checks. The first few names are also the names of notification events.
-const (
-	Fatal       Check = "fatal"
-	Exited      Check = "exited"
-	Flapping    Check = "flapping"
-	Unhealthy   Check = "unhealthy"
-	Unstable    Check = "unstable"
-	Leak        Check = "leak"
-	Deploy      Check = "deploy"
-	Needs       Check = "needs"
-	Missing     Check = "missing"
-	Missed      Check = "missed"
-	Conflict    Check = "conflict"
-	Lost        Check = "lost"
-	Ports       Check = "ports"
-	Secret      Check = "secret"
-	Versions    Check = "versions"
-	Options     Check = "options"
-	Rules       Check = "rules"
-	Clock       Check = "clock"
-	Names       Check = "names"
-	Drained     Check = "drained"
-	Disk        Check = "disk"
-	Descriptors Check = "descriptors"
-	Memory      Check = "memory"
-	Limits      Check = "limits"
-	Log         Check = "log"
-	Changed     Check = "changed"
-	Outlived    Check = "outlived"
-	Services    Check = "services"
-	Behind      Check = "behind"
-	Majority    Check = "majority"
-	Protected   Check = "protection"
-	Access      Check = "access"
-	Link        Check = "link"
-	Identity    Check = "identity"
-	Expiry      Check = "expiry"
-	Certificate Check = "certificate"
-	Kernel      Check = "kernel"
-	Degraded    Check = "degraded"
-	Replicas    Check = "replicas"
-	Clash       Check = "clash"
-	Ingress     Check = "ingress"
-	Requests    Check = "requests"
-	Data        Check = "data"
-)
-
-// IsClusterWide reports whether a check concerns the whole cluster, so that several nodes may report the same
-// problem.
-func IsClusterWide(c Check) bool {
-	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
-		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas, Unstable, Leak, Deploy, Clash, Missed}, c)
-}
-
-// urgent lists the checks whose errors are sorted first, in order: failed programs, conflicts, unreachable
-// nodes, and missing or unhealthy programs.
-var urgent = [][]Check{
-	{Fatal},
-	{Exited, Missed},
-	{Conflict},
-	{Identity, Lost, Ports, Secret, Names, Options},
-	{Missing, Degraded},
-	{Unhealthy},
-}
-
-// Rank returns the sort key of a problem: urgent errors come first, then other errors, then warnings.
-func Rank(severity Severity, check Check) int {
-	if severity != Error {
-		return len(urgent) + 1
-	}
-	if i := slices.IndexFunc(urgent, func(list []Check) bool { return slices.Contains(list, check) }); i >= 0 {
-		return i
-	}
-	return len(urgent)
-}
 
 // Compare orders problems by Rank, and then by check, name and node.
 func Compare(a, b Problem) int {

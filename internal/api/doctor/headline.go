@@ -39,24 +39,16 @@ func formatHeadline(statement string, clauses ...string) string {
 	return statement + ": " + strings.Join(clauses, "; ")
 }
 
-// conditions says what each check has found about a process.
-var conditions = map[Check]string{
-	Fatal:     "is FATAL",
-	Exited:    "has crashed",
-	Flapping:  "is flapping",
-	Unhealthy: "is unhealthy",
-	Leak:      "may leak memory",
-}
-
 // summarize returns the headline of an incident, or "" if nothing is known beyond the text of its problem.
 func (in *incident) summarize(p Problem) string {
 	if in.program != nil {
 		return in.summarizeReplicas(p)
 	}
-	if len(in.symptoms) == 0 || conditions[p.Check] == "" || p.At != in.findLastSymptom().At {
+	condition := p.Check.Traits().condition
+	if len(in.symptoms) == 0 || condition == "" || p.At != in.findLastSymptom().At {
 		return ""
 	}
-	return formatHeadline(p.Name+" "+conditions[p.Check]+in.onNode(p.At), cmp.Or(p.Cause, in.findLastSymptom().Text))
+	return formatHeadline(p.Name+" "+condition+in.onNode(p.At), cmp.Or(p.Cause, in.findLastSymptom().Text))
 }
 
 func (in *incident) summarizeReplicas(p Problem) string {
@@ -64,7 +56,7 @@ func (in *incident) summarizeReplicas(p Problem) string {
 	var condition string
 	switch {
 	case p.Check == Leak:
-		condition = conditions[Leak]
+		condition = Leak.Traits().condition
 	case serving == 0:
 		condition = "is down"
 	case p.Cause != "" && p.Failures > 1:

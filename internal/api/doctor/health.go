@@ -7,26 +7,14 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// healthByCheck maps the check that found a program's most severe problem to the program's health.
-var healthByCheck = map[Check]string{
-	Fatal:     "failed",
-	Exited:    "failed",
-	Missed:    "missed",
-	Flapping:  "crashing",
-	Unstable:  "unstable",
-	Unhealthy: "unhealthy",
-	Needs:     "waiting",
-	Degraded:  "degraded",
-}
-
 // Health returns one word for the condition of a program, and the key of the problem that determines it, if any. Like
 // [JudgeApp], it also counts a missing or unhealthy replica that is too recent to be in the list.
 func (l List) Health(p *cluster.ProgramView) (health, problemKey string) {
 	if problems := l.OfProgram(p); len(problems) > 0 {
 		if problems[0].Check == Flapping && problems[0].IsLeaseLost {
-			return healthByCheck[Unstable], problems[0].Key()
+			return Unstable.Traits().health, problems[0].Key()
 		}
-		return cmp.Or(healthByCheck[problems[0].Check], string(problems[0].Severity)), problems[0].Key()
+		return cmp.Or(problems[0].Check.Traits().health, string(problems[0].Severity)), problems[0].Key()
 	}
 	isUnknown := func(r cluster.ReplicaView) bool { return slices.Contains(l.Unknown, r.Nick) }
 	hasProcess := func(r cluster.ReplicaView) bool { return r.Info != nil && r.Info.PID != 0 }

@@ -21,9 +21,6 @@ const incidentPrefix = "incident/"
 // probation is how long an incident stays open after the last failure, although the process runs again.
 const probation = 30 * time.Second
 
-// incidentChecks lists the checks that describe the stages of one incident, the most informative first.
-var incidentChecks = []Check{Fatal, Flapping, Exited, Unhealthy, Needs, Degraded, Unstable, Leak}
-
 // Facts holds what a node knows about the programs of its cluster.
 type Facts struct {
 	// View is the scheduler's view, which a standalone daemon has too.
@@ -54,7 +51,7 @@ func Fold(problems []Problem, f Facts) (folded []Problem) {
 	all := newIncidents(f)
 	for _, p := range problems {
 		// A check that sets a command has described its problem completely.
-		if in := all.find(p.Name, p.At); in != nil && slices.Contains(incidentChecks, p.Check) && p.Command == "" {
+		if in := all.find(p.Name, p.At); in != nil && p.Check.Traits().stage != noStage && p.Command == "" {
 			in.findings = append(in.findings, p)
 		} else {
 			folded = append(folded, all.describeJob(p))
@@ -148,10 +145,10 @@ func (in *incident) problems() []Problem {
 	return append([]Problem{in.describe()}, others...)
 }
 
-// compareFindings sorts errors before warnings, and then by incidentChecks.
+// compareFindings sorts errors before warnings, and then by their stage.
 func compareFindings(a, b Problem) int {
 	return cmp.Or(cmp.Compare(a.Severity, b.Severity),
-		cmp.Compare(slices.Index(incidentChecks, a.Check), slices.Index(incidentChecks, b.Check)),
+		cmp.Compare(a.Check.Traits().stage, b.Check.Traits().stage),
 		cmp.Compare(a.Name, b.Name))
 }
 

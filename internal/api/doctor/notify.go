@@ -2,9 +2,6 @@ package doctor
 
 import "fmt"
 
-// Notify is the check that finds failing notification receivers.
-const Notify Check = "notify"
-
 // FailedReceiver returns the problem for a failed delivery to the receiver [notify:name]. isLost is true if the
 // daemon will not retry the message. err must not contain secrets.
 func FailedReceiver(name string, err error, isLost bool) Problem {

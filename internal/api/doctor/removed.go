@@ -1,14 +1,12 @@
 package doctor
 
-import "slices"
-
 // removedInstance is the Instance of the problem RemovedNode.
 const removedInstance = "removed"
 
 // needsCluster reports whether only a member of a cluster can have the problem. On a removed host, it merely repeats
 // the removal, and its remedy could start a second copy of a process.
 func (p Problem) needsCluster() bool {
-	return slices.Contains([]Check{Degraded, Replicas, Missing, Missed, Deploy, Majority, Behind, Clash}, p.Check) || p.Shared
+	return p.Check.Traits().needsCluster || p.Shared
 }
 
 // RemovedNode reports that the local node stays out of its cluster because a user has removed it.

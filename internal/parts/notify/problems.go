@@ -20,14 +20,6 @@ const (
 	problemDelay  = 30 * time.Second
 )
 
-var (
-	// processAlarms are the checks for which the node of a process has already recorded an alarm of the same name.
-	processAlarms = []doctor.Check{doctor.Fatal, doctor.Exited, doctor.Flapping, doctor.Unhealthy}
-
-	// nodeChecks are the checks whose problems are named after a node, not a process.
-	nodeChecks = []doctor.Check{doctor.Lost, doctor.Ports, doctor.Secret, doctor.Options, doctor.Names}
-)
-
 // watchConflicts records the conflicts of the cluster in the history until ctx ends. It wakes only when the view of
 // the cluster changes or a conflict is due. Nothing is due before the first view, which a standalone daemon never gets.
 func (p *Part) watchConflicts(ctx context.Context) {
@@ -164,14 +156,14 @@ func attributeToReplica(p doctor.Problem) doctor.Problem {
 func problemRecord(p doctor.Problem, event string, view *cluster.View) history.Record {
 	p = attributeToReplica(p)
 	r := history.Record{Kind: history.Problem, Alarm: event, Text: p.Problem + "; " + p.Hint}
-	if p.Name != "" && !slices.Contains(nodeChecks, p.Check) {
+	if p.Name != "" && !p.Check.Traits().NamesNode {
 		r.Name, r.Text = p.Name, p.Name+": "+r.Text
 	}
 	isLostNode := func(i *cluster.InstanceView) bool {
 		return i.Nick == p.Name && i.DownReason.IsUnplanned() && !view.IsBehindCut(i)
 	}
 	switch {
-	case slices.Contains(processAlarms, p.Check) && (view == nil || p.At == view.Self.Identifier):
+	case p.Check.Traits().HasAlarm && (view == nil || p.At == view.Self.Identifier):
 		r.Repeats = string(p.Check)
 	case p.Check == doctor.Lost,
 		p.Check == doctor.Ports && view != nil && slices.ContainsFunc(view.Instances, isLostNode):

@@ -105,23 +105,34 @@ func addAlarm(all []sighting, alarm sighting) []sighting {
 	return all
 }
 
+// checkOfAlarm returns the check that finds the failure which a history record has announced.
+func checkOfAlarm(r history.Record) doctor.Check {
+	switch {
+	case r.Alarm == config.NotifyRolloutFailed:
+		return doctor.Deploy
+	case r.Alarm == config.NotifyUnhealthy && r.Event == history.EventMemoryRestart:
+		return doctor.Leak
+	}
+	return doctor.Check(r.Alarm)
+}
+
 func (s *situation) ofProblem(p doctor.Problem) sighting {
-	rule := policyFor(p)
+	rule := p.AlertPolicy()
 	one := sighting{
 		stageID:  stageID{key: p.Key()},
 		problem:  p,
 		title:    p.Problem,
-		event:    cmp.Or(rule.event, config.NotifyProblem),
+		event:    cmp.Or(rule.Event, config.NotifyProblem),
 		witness:  s.nodes.nickOf(p.At),
-		isSilent: p.Severity != doctor.Error && !rule.sendsWarnings && !p.Urgent,
+		isSilent: p.Severity != doctor.Error && !rule.SendsWarnings && !p.Urgent,
 	}
 	if p.Severity == doctor.Error {
 		one.stage = string(doctor.Error)
 	}
-	if !rule.isImmediate && !p.Urgent {
+	if !rule.IsImmediate && !p.Urgent {
 		one.delay = problemDelay
 	}
-	if p.Name != "" && !slices.Contains(nodeChecks, p.Check) {
+	if p.Name != "" && !p.Check.Traits().NamesNode {
 		one.title = p.Name + ": " + one.title
 	}
 	if !p.ConcernsCluster() {
@@ -138,10 +149,10 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 	}
 	one.owner = cmp.Or(one.witness, s.nodes.master, s.list.Merger)
 	one.isDoubtful = p.Check == doctor.Data && p.Shared && s.nodes.isCutOff()
-	switch rule.subject {
-	case programSubject:
+	switch rule.Subject {
+	case doctor.ProgramSubject:
 		s.assignToProgram(&one)
-	case nodeSubject:
+	case doctor.NodeSubject:
 		one.stageID, one.witness = stageID{key: "node/" + p.Name}, p.Name
 		one.isDoubtful = s.nodes.isCutOff()
 		if p.Instance == doctor.FlappingInstance {
@@ -149,10 +160,10 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 		} else if p.Check == doctor.Lost {
 			one.stage = "lost"
 		}
-	case leakSubject:
+	case doctor.LeakSubject:
 		s.assignToProgram(&one)
 		one.stageID, one.isProgramFailure = stageID{key: leakKey(one.key)}, false
-	case deploySubject:
+	case doctor.DeploySubject:
 		one.stageID, one.witness = stageID{key: deployKey(one.app())}, ""
 		if p.Change != nil { // Each attempt is news.
 			one.stage = history.FormatTime(p.Change.Time)
@@ -160,10 +171,6 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 	}
 	return one
 }
-
-// absenceChecks are the checks that may find a program down without a fault of its own, such as a job that has lost
-// its lease. A later failure of the program itself is news.
-var absenceChecks = []doctor.Check{doctor.Degraded, doctor.Missing, doctor.Needs, doctor.Missed, doctor.Exited}
 
 // assignToProgram makes a failure part of the incident of its program.
 func (s *situation) assignToProgram(one *sighting) {
@@ -187,7 +194,7 @@ func (s *situation) assignToProgram(one *sighting) {
 		one.stage, one.witness, one.delay = "", "", problemDelay
 	case p.Check == doctor.Degraded && s.isShortOfNodes(program):
 		one.stage = "node lost"
-	case slices.Contains(absenceChecks, p.Check) && !p.HasFailures:
+	case p.Check.Traits().MayBeBlameless && !p.HasFailures:
 		one.stage = ""
 	case p.Check == doctor.Fatal && !isReplicated: // The daemon has given up.
 		one.stage = "fatal"
@@ -269,7 +276,7 @@ func (s *situation) ofAlarm(r history.Record) sighting {
 // concerns reports whether a listed problem is for a receiver.
 func concerns(section config.Notify, one *sighting) bool {
 	p := &one.problem
-	isOfProgram := p.Name != "" && !slices.Contains(nodeChecks, p.Check) && p.Check != doctor.Behind
+	isOfProgram := p.Name != "" && !p.Check.Traits().NamesNode && p.Check != doctor.Behind
 	switch {
 	case p.Check == doctor.Notify && strings.HasPrefix(p.Problem, "[notify:"+section.Name+"]"):
 		return false // The message could arrive only when it is no longer true.

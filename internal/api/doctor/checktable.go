@@ -1,65 +1,172 @@
 package doctor
 
-// checkDescription is a row of docs/reference/doctor-checks.md. The texts are Markdown.
-type checkDescription struct {
-	Check   Check
-	Meaning string
-	Remedy  string
-}
+import "github.com/supvisors/supvisors/internal/config"
 
-// checkTable describes every Check, grouped by the sections of the page.
+// Check identifies the diagnostic check that found a Problem.
+type Check string
+
+// These are the diagnostic checks. The first few names are also the names of notification events.
+const (
+	Fatal       Check = "fatal"
+	Exited      Check = "exited"
+	Flapping    Check = "flapping"
+	Unhealthy   Check = "unhealthy"
+	Unstable    Check = "unstable"
+	Leak        Check = "leak"
+	Deploy      Check = "deploy"
+	Needs       Check = "needs"
+	Missing     Check = "missing"
+	Missed      Check = "missed"
+	Conflict    Check = "conflict"
+	Lost        Check = "lost"
+	Ports       Check = "ports"
+	Secret      Check = "secret"
+	Versions    Check = "versions"
+	Options     Check = "options"
+	Rules       Check = "rules"
+	Clock       Check = "clock"
+	Names       Check = "names"
+	Drained     Check = "drained"
+	Disk        Check = "disk"
+	Descriptors Check = "descriptors"
+	Memory      Check = "memory"
+	Limits      Check = "limits"
+	Log         Check = "log"
+	Changed     Check = "changed"
+	Outlived    Check = "outlived"
+	Services    Check = "services"
+	Behind      Check = "behind"
+	Majority    Check = "majority"
+	Protected   Check = "protection"
+	Access      Check = "access"
+	Link        Check = "link"
+	Identity    Check = "identity"
+	Expiry      Check = "expiry"
+	Certificate Check = "certificate"
+	Kernel      Check = "kernel"
+	Degraded    Check = "degraded"
+	Replicas    Check = "replicas"
+	Clash       Check = "clash"
+	Ingress     Check = "ingress"
+	Requests    Check = "requests"
+	Data        Check = "data"
+	Notify      Check = "notify"
+)
+
+// checkTable describes every Check, grouped by the sections of docs/reference/doctor-checks.md.
 var checkTable = []struct {
 	Title string
-	Rows  []checkDescription
+	Rows  []Traits
 }{
-	{Title: "Programs", Rows: []checkDescription{
+	{Title: "Programs", Rows: []Traits{
 		{
 			Check:   Fatal,
 			Meaning: "A program is FATAL or UNKNOWN.",
 			Remedy:  "`why NAME` shows the cause. Remove it, and start the program.",
+
+			rank:          rankFatal,
+			isClusterWide: true,
+			stage:         stageFatal,
+			condition:     "is FATAL",
+			health:        "failed",
+			HasAlarm:      true,
+			alerts:        []AlertPolicy{{Subject: ProgramSubject, Event: config.NotifyFatal, IsImmediate: true}},
 		},
 		{
 			Check:   Exited,
 			Meaning: "A program has exited unexpectedly, or a job's run has failed.",
 			Remedy:  "Read `crash NAME`. `start NAME` tries again.",
+
+			rank:           rankFailedRun,
+			isClusterWide:  true,
+			stage:          stageExited,
+			condition:      "has crashed",
+			health:         "failed",
+			HasAlarm:       true,
+			MayBeBlameless: true,
+			alerts:         []AlertPolicy{{Subject: ProgramSubject, Event: config.NotifyExited}},
 		},
 		{
 			Check:   Flapping,
 			Meaning: "A program was restarted three times within 10 minutes, and has not recovered yet.",
 			Remedy:  "Read `crashes NAME`.",
+
+			isClusterWide: true,
+			stage:         stageFlapping,
+			condition:     "is flapping",
+			health:        "crashing",
+			HasAlarm:      true,
+			alerts:        []AlertPolicy{{Subject: ProgramSubject, Event: config.NotifyFlapping, IsImmediate: true}},
 		},
 		{
 			Check: Unstable,
 			Meaning: "A replica has failed to start, or had to wait for its restart. The warning lasts 30 s, even if " +
 				"the replica runs again.",
 			Remedy: "Read `why NAME`.",
+
+			isClusterWide: true,
+			stage:         stageUnstable,
+			health:        "unstable",
+			alerts:        []AlertPolicy{{Subject: ProgramSubject}},
 		},
 		{
 			Check: Unhealthy,
 			Meaning: "A running program fails its `alive_check` or an app's `ready_check`. Or the check has stopped " +
 				"the program, or has restarted it within 30 s.",
 			Remedy: "Read `logs NAME`, and restart a replica that hangs.",
+
+			rank:          rankUnhealthy,
+			isClusterWide: true,
+			stage:         stageUnhealthy,
+			condition:     "is unhealthy",
+			health:        "unhealthy",
+			HasAlarm:      true,
+			alerts:        []AlertPolicy{{Subject: ProgramSubject, Event: config.NotifyUnhealthy, IsImmediate: true}},
 		},
 		{
 			Check:   Needs,
 			Meaning: "A program waits for a dependency that will not start.",
 			Remedy:  "Start the dependency, or correct `depends_on`.",
+
+			isClusterWide:  true,
+			stage:          stageWaiting,
+			health:         "waiting",
+			MayBeBlameless: true,
+			alerts:         []AlertPolicy{{Subject: ProgramSubject}},
 		},
 		{
-			Check:   Missing,
-			Meaning: "A managed process should run and does not, with no repair in progress. Or no node can run a job. The check also warns if an application runs without a `required` process.",
-			Remedy:  "Use `start_process`, bring back a node that may run it, or change its rules.",
+			Check: Missing,
+			Meaning: "A managed process should run and does not, with no repair in progress. Or no node can run a " +
+				"job. The check also warns if an application runs without a `required` process.",
+			Remedy: "Use `start_process`, bring back a node that may run it, or change its rules.",
+
+			rank:           rankMissing,
+			isClusterWide:  true,
+			needsCluster:   true,
+			MayBeBlameless: true,
+			alerts:         []AlertPolicy{{Subject: ProgramSubject}},
 		},
 		{
 			Check:   Missed,
 			Meaning: "A job has missed a run, or its run hangs. The problem lasts until a run succeeds.",
 			Remedy:  "Remove the cause. `start NAME` runs the job at once.",
+
+			rank:           rankFailedRun,
+			isClusterWide:  true,
+			needsCluster:   true,
+			health:         "missed",
+			MayBeBlameless: true,
+			alerts:         []AlertPolicy{{Subject: ProgramSubject}},
 		},
 		{
 			Check:   Conflict,
 			Meaning: "A program runs on several nodes and must run on one.",
 			Remedy: "`conciliate SENICIDE` keeps the newest process. For an exclusive program, stop the other copies " +
 				"and check its data.",
+
+			rank:          rankConflict,
+			isClusterWide: true,
+			alerts:        []AlertPolicy{{Event: config.NotifyConflict}},
 		},
 		{
 			Check: Leak,
@@ -67,6 +174,11 @@ var checkTable = []struct {
 				"MB and 25 % over at least 15 minutes. The first 5 minutes of a run do not count. Growth is found " +
 				"only with `history` and `[inet_http_server]`.",
 			Remedy: "Fix the leak. Until then, set `memory_restart`.",
+
+			isClusterWide: true,
+			stage:         stageLeak,
+			condition:     "may leak memory",
+			alerts:        []AlertPolicy{{SendsWarnings: true, Subject: LeakSubject}},
 		},
 		{
 			Check:   Outlived,
@@ -87,19 +199,33 @@ var checkTable = []struct {
 				"name the file's folder instead.",
 		},
 	}},
-	{Title: "Apps", Rows: []checkDescription{
+	{Title: "Apps", Rows: []Traits{
 		{
 			Check: Degraded,
 			Meaning: "A program has lacked replicas for 30 s, outside a roll-out or a restart that makes progress. " +
 				"A warning comes earlier if a replica fails to start or " +
 				"the cluster cannot repair it.",
 			Remedy: "`apps APP` shows why each replica is down.",
+
+			rank:           rankMissing,
+			isClusterWide:  true,
+			needsCluster:   true,
+			stage:          stageDegraded,
+			health:         "degraded",
+			MayBeBlameless: true,
+			alerts:         []AlertPolicy{{Subject: ProgramSubject, Event: config.NotifyDegraded}},
 		},
 		{
 			Check: Deploy,
 			Meaning: "An app's last deploy or migration has failed, or a release's rollback. This warning does not " +
 				"change the exit status of `doctor`. Only a failed first deploy makes the app `down`.",
 			Remedy: "Correct the app and deploy again. A successful roll-out ends the warning.",
+
+			isClusterWide: true,
+			needsCluster:  true,
+			alerts: []AlertPolicy{
+				{SendsWarnings: true, Subject: DeploySubject, Event: config.NotifyRolloutFailed, IsImmediate: true},
+			},
 		},
 		{
 			Check: Behind,
@@ -107,6 +233,12 @@ var checkTable = []struct {
 				"state from before it joined.",
 			Remedy: "Remove what keeps the node from catching up. For other state, the hint says how to use or delete " +
 				"it.",
+
+			needsCluster: true,
+			alerts: []AlertPolicy{
+				{instance: DisplacedInstance, SendsWarnings: true},
+				{instance: SetAsideInstance, SendsWarnings: true},
+			},
 		},
 		{
 			Check: Replicas,
@@ -116,11 +248,17 @@ var checkTable = []struct {
 				"[changed secrets](replicas.md#changed-secrets), a surplus copy still serves, " +
 				"or the cluster has logins but no secret.",
 			Remedy: "Correct the option or the node that the problem names. `rebalance APP` spreads replicas.",
+
+			isClusterWide: true,
+			needsCluster:  true,
 		},
 		{
 			Check:   Clash,
 			Meaning: "Several apps use the same domain, service or other resource.",
 			Remedy:  "Give each app its own, and deploy again.",
+
+			isClusterWide: true,
+			needsCluster:  true,
 		},
 		{
 			Check: Data,
@@ -144,6 +282,8 @@ var checkTable = []struct {
 			Meaning: "A domain's certificate is missing, in the last sixth of its lifetime, from a staging authority, " +
 				"or still to be replaced or revoked.",
 			Remedy: "Remove the reason that the problem shows, such as a wrong DNS record or a closed port.",
+
+			alerts: []AlertPolicy{{Event: config.NotifyCertificate}},
 		},
 		{
 			Check: Services,
@@ -153,22 +293,28 @@ var checkTable = []struct {
 				"connection.",
 		},
 	}},
-	{Title: "Hosts", Rows: []checkDescription{
+	{Title: "Hosts", Rows: []Traits{
 		{
 			Check: Disk,
 			Meaning: "A file system for logs or state hangs, or has less than 5 % and less than 1 GB free. Or the node " +
 				"cannot save its state or a lease, or keeps unused versions or state from before a restore.",
 			Remedy: "Free some space, keep fewer logs, or repair the mount.",
+
+			alerts: []AlertPolicy{{instance: DeviceInstance, SendsWarnings: true, IsImmediate: true}},
 		},
 		{
 			Check:   Memory,
 			Meaning: "90 % of the host's memory is in use.",
 			Remedy:  "`top` shows the programs that use it. Limit them with `memory_max`.",
+
+			alerts: []AlertPolicy{{SendsWarnings: true}},
 		},
 		{
 			Check:   Descriptors,
 			Meaning: "90 % of the daemon's file descriptors are in use.",
 			Remedy:  "Raise `minfds`, and systemd's `LimitNOFILE`.",
+
+			alerts: []AlertPolicy{{SendsWarnings: true}},
 		},
 		{
 			Check: Log,
@@ -195,55 +341,87 @@ var checkTable = []struct {
 			Remedy: "Repair the receiver or its section, and run `notify-test NAME`.",
 		},
 	}},
-	{Title: "The cluster", Rows: []checkDescription{
+	{Title: "The cluster", Rows: []Traits{
 		{
 			Check: Lost,
 			Meaning: "A member no longer responds, or has not returned from a reboot. A warning means that most " +
 				"other nodes have lost a node three times within 10 minutes. If only two nodes run and lose each " +
 				"other, the warning names their link.",
 			Remedy: "Start the node, or run `remove-node` if it is gone for good.",
+
+			rank:          rankAbsentNode,
+			isClusterWide: true,
+			NamesNode:     true,
+			alerts:        []AlertPolicy{{Subject: NodeSubject, Event: config.NotifyNodeLost}},
 		},
 		{
 			Check:   Ports,
 			Meaning: "A node was never reached, or two nodes cannot reach each other in one direction or both.",
 			Remedy:  "Start the node, and open its port to the other nodes.",
+
+			rank:          rankAbsentNode,
+			isClusterWide: true,
+			NamesNode:     true,
+			alerts:        []AlertPolicy{{Subject: NodeSubject}},
 		},
 		{
 			Check: Majority,
 			Meaning: "The voters have no majority, or would lose it with one more failure. Or their number is " +
 				"unsuitable, or a change of voters is unfinished. Or the cluster has had no Master for 10 minutes.",
 			Remedy: "Bring the voters back. Use three or five, and the same on all nodes.",
+
+			needsCluster: true,
 		},
 		{
 			Check:   Drained,
 			Meaning: "A user has drained a node.",
 			Remedy:  "Run `undrain NODE` after the maintenance.",
+
+			isClusterWide: true,
 		},
 		{
 			Check:   Secret,
 			Meaning: "A node has a different cluster secret.",
 			Remedy:  "Give all nodes the same `cluster_secret`.",
+
+			rank:          rankAbsentNode,
+			isClusterWide: true,
+			NamesNode:     true,
+			alerts:        []AlertPolicy{{Subject: NodeSubject}},
 		},
 		{
 			Check:   Names,
 			Meaning: "Two nodes have the same name, or a name in the configuration matches no process.",
 			Remedy:  "Correct the name.",
+
+			rank:          rankAbsentNode,
+			isClusterWide: true,
+			NamesNode:     true,
 		},
 		{
 			Check:   Options,
 			Meaning: "The nodes differ in options of `[rpcinterface:supvisors]`.",
 			Remedy:  "Give all nodes the same values.",
+
+			rank:          rankAbsentNode,
+			isClusterWide: true,
+			NamesNode:     true,
+			alerts:        []AlertPolicy{{instance: AbsentInstance, Subject: NodeSubject}},
 		},
 		{
 			Check:   Rules,
 			Meaning: "The nodes have different rules, or a rule is invalid or has no effect.",
 			Remedy:  "Correct the files on all nodes, and run `reread_rules`.",
+
+			isClusterWide: true,
 		},
 		{
 			Check: Versions,
 			Meaning: "The nodes run different versions or builds, or one still runs the Python Supervisor. Or a check " +
 				"has failed because of a bug.",
 			Remedy: "Finish the upgrade on all nodes. Report a failed check.",
+
+			isClusterWide: true,
 		},
 		{
 			Check: Clock,
@@ -251,9 +429,11 @@ var checkTable = []struct {
 				"or a command is dated in the future.",
 			Remedy: "Synchronize the clocks with NTP. Check the results of the jobs, " +
 				"and after a [split](rollouts.md#after-a-network-split) the versions and secrets.",
+
+			isClusterWide: true,
 		},
 	}},
-	{Title: "Security", Rows: []checkDescription{
+	{Title: "Security", Rows: []Traits{
 		{
 			Check: Access,
 			Meaning: "A cluster has users but no secret. A port without a login accepts `apply` or `deploy`, or no " +
@@ -271,12 +451,16 @@ var checkTable = []struct {
 			Check:   Expiry,
 			Meaning: "A certificate or token expires soon, or no member has the key of the authority.",
 			Remedy:  "Replace the credential. For a lost key, run `rotate-authority`.",
+
+			alerts: []AlertPolicy{{SendsWarnings: true}},
 		},
 		{
 			Check: Identity,
 			Meaning: "A node was removed or revoked, is a clone of another host, has no certificate, or has missed a " +
 				"rotation of the authority. Or a rotation is unfinished.",
 			Remedy: "Join the node again, or `undrain` a removed one. Repeat an unfinished `rotate-authority`.",
+
+			rank: rankAbsentNode,
 		},
 	}},
 }
