@@ -95,6 +95,7 @@ type member struct {
 	wasReady     bool       // wasReady is true once the child has reported READY.
 	inFlight     *poolEvent // inFlight is the event that awaits a result, or nil.
 	sentAt       time.Time  // sentAt is the time at which inFlight was sent.
+	progressAt   time.Time  // progressAt is when the child last became RUNNING, or got or processed a new event.
 	rejections   int        // rejections counts consecutively rejected events.
 	backoffUntil time.Time  // The listener gets no events before backoffUntil.
 }
@@ -203,6 +204,7 @@ func (d *dispatcher) handleStateChange(m *member, state process.State, pid int) 
 	switch {
 	case state == process.Running:
 		m.pid = pid
+		m.progressAt = time.Now()
 	case state == process.Starting:
 		*m = member{name: m.name, write: m.write, protocol: d.newProtocol()}
 	case state.IsStopped() || state == process.Backoff: // The child process has exited.
@@ -230,6 +232,7 @@ func (d *dispatcher) handleReaction(m *member, r event.Transition) {
 	switch r.Outcome {
 	case event.Processed:
 		d.debug("%s: event was processed", m.name)
+		m.progressAt = time.Now()
 		m.rejections = 0
 		m.backoffUntil = time.Time{}
 		if d.results != nil {
@@ -311,6 +314,9 @@ func (d *dispatcher) send(p poolEvent) bool {
 	m.protocol.Send()
 	m.inFlight = &p
 	m.sentAt = now
+	if m.rejections == 0 {
+		m.progressAt = now
+	}
 	m.write(m.pid, envelope.Encode(p.event), m.protocol)
 	d.debug("event %d sent to listener %s", p.serial, m.name)
 	return true

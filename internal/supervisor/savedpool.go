@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -86,6 +87,7 @@ func (p *pool) resume(saved SavedPool) {
 			m.pid = s.PID
 			m.writeFailed = s.Deaf
 			m.wasReady = s.Spoke
+			m.progressAt = time.Now()
 			if s.Working != nil {
 				if ev, err := s.Working.restore(); err == nil {
 					m.inFlight = &ev

@@ -31,11 +31,18 @@ func NodesOptions(cfg *config.Config) (all []NodesOption) {
 }
 
 // App returns the name of the app whose file has the option, or "".
-func (o NodesOption) App() string {
-	if app, file, _ := strings.Cut(o.Pos.File, "/"); file == config.AppFile {
+func (o NodesOption) App() string { return appOfFile(o.Pos.File) }
+
+// appOfFile returns the name of the app that a configuration file belongs to, or "".
+func appOfFile(path string) string {
+	if app, file, _ := strings.Cut(path, "/"); file == config.AppFile {
 		return app
 	}
 	return ""
+}
+
+func (o NodesOption) selects(i *cluster.InstanceView) bool {
+	return o.Nodes.Has(append([]string{i.Nick}, i.Stereotypes...)...)
 }
 
 func (o NodesOption) String() string {
@@ -54,9 +61,7 @@ func AppsWithoutNode(cfg *config.Config, v *cluster.View) (found []Problem) {
 		}
 		hasNode := o.Nodes.Has(cfg.Supervisord.Identifier)
 		if v != nil && len(v.Instances) > 0 {
-			hasNode = slices.ContainsFunc(v.Instances, func(i *cluster.InstanceView) bool {
-				return o.Nodes.Has(append([]string{i.Nick}, i.Stereotypes...)...)
-			})
+			hasNode = slices.ContainsFunc(v.Instances, o.selects)
 		}
 		if !hasNode {
 			found = append(found, Problem{

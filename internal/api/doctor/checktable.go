@@ -51,6 +51,10 @@ const (
 	Requests    Check = "requests"
 	Data        Check = "data"
 	Notify      Check = "notify"
+	Placement   Check = "placement"
+	Listener    Check = "listener"
+	Typo        Check = "typo"
+	Sequence    Check = "sequence"
 )
 
 // checkTable describes every Check, grouped by the sections of docs/reference/doctor-checks.md.
@@ -145,6 +149,22 @@ var checkTable = []struct {
 			needsCluster:   true,
 			MayBeBlameless: true,
 			alerts:         []AlertPolicy{{Subject: ProgramSubject}},
+		},
+		{
+			Check: Placement,
+			Meaning: "A program outside an app runs nowhere, because its `nodes` option selects no node that has " +
+				"its section.",
+			Remedy: "Correct the option, or copy the section to those nodes and run `update` there.",
+
+			isClusterWide: true,
+			needsCluster:  true,
+		},
+		{
+			Check: Listener,
+			Meaning: "An event listener runs, but gets no more events: it has violated the protocol or closed its " +
+				"stdin. A warning means that events wait, and it has accepted none for a minute. That time is 10 s " +
+				"if the listener was never READY, or its buffer is full.",
+			Remedy: "Correct the listener, and restart it. Its stdout is only for the protocol.",
 		},
 		{
 			Check:   Missed,
@@ -246,7 +266,7 @@ var checkTable = []struct {
 				"overlap, `nodes` matches no node, a single replica could move away from its data, all replicas " +
 				"share one host, a replica has missed a version, a secret or a restart, a restart has halted with " +
 				"[changed secrets](replicas.md#changed-secrets), a surplus copy still serves, " +
-				"or the cluster has logins but no secret.",
+				"only one of several nodes has their section, or the cluster has logins but no secret.",
 			Remedy: "Correct the option or the node that the problem names. `rebalance APP` spreads replicas.",
 
 			isClusterWide: true,
@@ -335,6 +355,12 @@ var checkTable = []struct {
 			Remedy: "Review `plan`, and run `update` or `reread_rules`. Deploy a broken app again.",
 		},
 		{
+			Check: Typo,
+			Meaning: "The daemon ignores an unknown option or section outside an app, and `supvisors check` has a " +
+				"correction for it.",
+			Remedy: "Correct the file, and run `update`.",
+		},
+		{
 			Check: Notify,
 			Meaning: "A receiver has failed or refused the last notification, or its `url` accepts no connection " +
 				"within 3 s.",
@@ -358,6 +384,16 @@ var checkTable = []struct {
 			Check:   Ports,
 			Meaning: "A node was never reached, or two nodes cannot reach each other in one direction or both.",
 			Remedy:  "Start the node, and open its port to the other nodes.",
+
+			rank:          rankAbsentNode,
+			isClusterWide: true,
+			NamesNode:     true,
+			alerts:        []AlertPolicy{{Subject: NodeSubject}},
+		},
+		{
+			Check:   Sequence,
+			Meaning: "A new or returning node stays CHECKED until a start or stop sequence has ended.",
+			Remedy:  "Wait for the process that the problem names, or stop it if it hangs.",
 
 			rank:          rankAbsentNode,
 			isClusterWide: true,
@@ -409,9 +445,10 @@ var checkTable = []struct {
 			alerts:        []AlertPolicy{{instance: AbsentInstance, Subject: NodeSubject}},
 		},
 		{
-			Check:   Rules,
-			Meaning: "The nodes have different rules, or a rule is invalid or has no effect.",
-			Remedy:  "Correct the files on all nodes, and run `reread_rules`.",
+			Check: Rules,
+			Meaning: "The nodes have different rules, or a rule is invalid, has no effect, or " +
+				"[cannot start or place](history.md#checks-of-rules) what it names.",
+			Remedy: "Correct the files on all nodes, and run `reread_rules`.",
 
 			isClusterWide: true,
 		},

@@ -16,10 +16,14 @@ const (
 	excerptWidth = 300
 )
 
+// longOutputLines is the number of lines that a crash report keeps. Such output may have lost its beginning.
+const longOutputLines = 50
+
 var colorCode = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
 
 // Excerpt returns the last lines of some output. If an earlier line names an exception, the excerpt begins with that
-// line, because stack traces and the messages of a server's shutdown often follow the cause.
+// line, because stack traces and the messages of a server's shutdown often follow the cause. Short output without an
+// exception keeps its first line, because programs print a usage text below the error.
 func Excerpt(output []string) []string { return excerpt(output, shorten) }
 
 func excerpt(output []string, format func(string) string) (lines []string) {
@@ -29,8 +33,12 @@ func excerpt(output []string, format func(string) string) (lines []string) {
 		}
 	}
 	first := max(0, len(lines)-excerptLines)
-	if i := crash.FindCause(output); i >= 0 && first > 0 && !slices.Contains(lines[first:], format(output[i])) {
-		lines[first] = format(output[i])
+	switch cause := crash.FindCause(output); {
+	case first == 0:
+	case cause >= 0 && !slices.Contains(lines[first:], format(output[cause])):
+		lines[first] = format(output[cause])
+	case cause < 0 && len(output) < longOutputLines:
+		lines[first] = lines[0]
 	}
 	return slices.Clone(lines[first:])
 }

@@ -397,6 +397,16 @@ func TestExcerptKeepsTheException(t *testing.T) {
 	}
 }
 
+func TestExcerptKeepsTheFirstLineOfShortOutput(t *testing.T) {
+	const cause = "flag provided but not defined: -prot"
+	for usageLines, want := range map[int]string{3: cause, 20: cause, longOutputLines: "usage"} {
+		got := Excerpt(append([]string{"", cause}, slices.Repeat([]string{"usage"}, usageLines)...))
+		if got[0] != want || len(got) > excerptLines {
+			t.Errorf("with %d lines of usage: got %q, want an excerpt that begins with %q", usageLines, got, want)
+		}
+	}
+}
+
 func TestMovingReplicaKeepsSeverityAndOutput(t *testing.T) {
 	s := newStage(t)
 	s.enter(0, "n1", process.Backoff)

@@ -69,6 +69,8 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			p.Command = "supervisorctl undrain " + i.Nick
 		}
 		switch {
+		case awaitsSequence(v, i):
+			found = append(found, describeWaitingNode(v, i))
 		case i == self || i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned():
 		case i.NickOwner != "":
 			p := add(Error, Names, i.Nick, ownName, "%s does not participate in the cluster: %s", i.Nick, i.Problem)
@@ -108,8 +110,11 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		// Report nodes that this node can reach but node i cannot. Nodes that this node cannot reach were
 		// reported above.
 		for _, other := range v.Instances {
-			if state, known := i.Modes.Instances[other.Identifier]; known && i != self &&
-				other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
+			state, known := i.Modes.Instances[other.Identifier]
+			if state == cluster.InstanceChecked && awaitsSequence(v, other) {
+				continue
+			}
+			if known && i != self && other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
 				p := add(Error, Ports, i.Nick, advisePort(i, other), "%s receives no messages from %s", i.Nick, other.Nick)
 				p.Instance = "to " + other.Nick
 				p.Command = WhyCommand(i.Nick)

@@ -257,8 +257,9 @@ func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 		config.UnmatchedSelectors(cfg.Limits, names)) {
 		p.report(level, problem.String())
 	}
-	unmatched := options.Rules.UnmatchedPatterns(processNames(cfg))
-	for _, problem := range slices.Concat(options.Rules.UnknownNames(known), options.Rules.Unused(processNames(cfg))) {
+	processes := doctor.ProcessNames(cfg)
+	unmatched := options.Rules.UnmatchedPatterns(processes)
+	for _, problem := range slices.Concat(options.Rules.UnknownNames(known), options.Rules.Unused(processes)) {
 		isUnmatched := slices.Contains(unmatched, problem)
 		// The flag is cleared because report adds its own "warning:" prefix.
 		problem.Warning = false
@@ -269,19 +270,19 @@ func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 			p.report(level, problem.String())
 		}
 	}
+	p.checkRuleEffects(cfg, options)
 	return options
 }
 
-// processNames returns the names of the processes of each group.
-func processNames(cfg *config.Config) map[string][]string {
-	all := map[string][]string{}
-	for _, group := range cfg.Groups {
-		all[group.Name] = nil
-		for _, spec := range group.Specs {
-			all[group.Name] = append(all[group.Name], spec.Name)
+// checkRuleEffects reports the valid rules that do not start or place what they name.
+func (p *checker) checkRuleEffects(cfg *config.Config, options cluster.Config) {
+	for _, f := range doctor.ReviewRules(cfg, options) {
+		level := slog.LevelWarn
+		if f.IsDoubtful {
+			level = slog.LevelInfo
 		}
+		p.report(level, f.String())
 	}
-	return all
 }
 
 // Enabled implements slog.Handler. Only warnings and errors count as problems.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
@@ -19,7 +20,7 @@ func explain(out io.Writer, cfg *config.Config, set *rules.Set, name process.Nam
 	}
 	e := set.Explain(name.Group, name.Process, starting)
 	fmt.Fprintf(out, "%s:%s\n", name.Group, name.Process)
-	if names, ok := processNames(cfg)[name.Group]; !ok || !slices.Contains(names, name.Process) {
+	if names, ok := doctor.ProcessNames(cfg)[name.Group]; !ok || !slices.Contains(names, name.Process) {
 		fmt.Fprintln(out, "  is not defined by this configuration")
 	}
 	if e.Application == (rules.Source{}) {

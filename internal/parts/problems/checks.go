@@ -24,6 +24,9 @@ func (m *Part) ownChecks() []check {
 		{cost: cheap, find: func(context.Context) []doctor.Problem {
 			return doctor.ExpiringCredentials(m.deps.Credentials(), time.Now())
 		}},
+		{cost: cheap, find: func(context.Context) []doctor.Problem {
+			return doctor.StalledListeners(m.deps.Supervisor.StalledListeners())
+		}},
 		{cost: costly, find: m.configurationProblems},
 		{cost: costly, find: m.runtimeProblems},
 		{cost: rare, find: m.deps.SearchDisks},
@@ -81,8 +84,15 @@ func (m *Part) breaksState(p doctor.Problem) bool {
 // configurationProblems reads the configuration again, and compares it with the host and the cluster.
 func (m *Part) configurationProblems(context.Context) []doctor.Problem {
 	cfg, v := m.deps.Supervisor.Loaded(), m.deps.Scheduler.View()
-	return slices.Concat(m.changedFiles(), doctor.Links(cfg), doctor.UnmatchedNames(cfg, v),
-		doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v))
+	fresh, err := m.deps.Loader.RereadPartly()
+	found := slices.Concat(m.changedFiles(fresh, err), doctor.Links(cfg), doctor.UnmatchedNames(cfg, v),
+		doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v), m.topology.ineffectiveRules(cfg))
+	if err != nil {
+		return found
+	}
+	// These checks read the files, because an upgrade in place does not hand over the sections for other nodes.
+	return slices.Concat(found, doctor.Typos(fresh), doctor.ProgramsWithoutNode(fresh, v),
+		doctor.ReplicasWithoutFailover(fresh, v))
 }
 
 // runtimeProblems reports orphans, and the options and kernel features that are not in effect for the local processes.
@@ -129,8 +139,8 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 }
 
 // changedFiles reports the configuration and rules files that have changed since they were read. It
-// also reports configured options that are not applied yet.
-func (m *Part) changedFiles() (found []doctor.Problem) {
+// also reports configured options that are not applied yet. Its arguments are the result of reading the files again.
+func (m *Part) changedFiles(fresh *config.Config, err error) (found []doctor.Problem) {
 	deps := m.deps
 	changed := func(severity doctor.Severity, file, hint, format string, args ...any) {
 		found = append(found, doctor.Problem{
@@ -142,7 +152,6 @@ func (m *Part) changedFiles() (found []doctor.Problem) {
 			Instance: "file " + file,
 		})
 	}
-	fresh, err := deps.Loader.RereadPartly()
 	var invalid *config.Error
 	switch {
 	case errors.As(err, &invalid):

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -19,6 +20,8 @@ type topology interface {
 	processProblems(local []supervisor.Counted, now time.Time) []doctor.Problem
 	// rulesProblems reports the rules files that have changed since they were read, and the mistakes in the rules.
 	rulesProblems() []doctor.Problem
+	// ineffectiveRules reports the valid rules that cannot start or place what they name.
+	ineffectiveRules(cfg *config.Config) []doctor.Problem
 }
 
 func newTopology(deps Deps) topology {
@@ -69,6 +72,10 @@ func (c clustered) rulesProblems() (found []doctor.Problem) {
 	return found
 }
 
+func (c clustered) ineffectiveRules(cfg *config.Config) []doctor.Problem {
+	return doctor.IneffectiveRules(cfg, c.node.Rules.Set(), c.node.View())
+}
+
 // standalone is the topology of a daemon without a cluster. It has no peers and no rules.
 type standalone struct{}
 
@@ -84,3 +91,5 @@ func (standalone) processProblems(local []supervisor.Counted, now time.Time) (fo
 }
 
 func (standalone) rulesProblems() []doctor.Problem { return nil }
+
+func (standalone) ineffectiveRules(*config.Config) []doctor.Problem { return nil }

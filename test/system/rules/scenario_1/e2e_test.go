@@ -79,6 +79,7 @@ func TestReadme(t *testing.T) {
 	}
 	s.Play(t, "Mount the disk")
 	s.AwaitOperation(t, "61103")
+	s.CheckDoctorAcceptsFiles(t, "61103")
 	checkPlacement(t, s)
 	awaitEvents(t, s, "run/nfs/journal", "", "works")
 

@@ -75,6 +75,7 @@ func TestReadme(t *testing.T) {
 
 	s.Play(t, "Start servers and consoles")
 	s.AwaitOperation(t, "61201")
+	s.CheckDoctorAcceptsFiles(t, "61201")
 	for application, port := range map[string]string{
 		"scen2_srv_01": "61201",
 		"scen2_srv_02": "61202",

@@ -43,6 +43,7 @@ func TestReadme(t *testing.T) {
 	s := story.Open(t, "test/system/rules/scenario_3")
 	s.Play(t, "Start servers and consoles")
 	s.AwaitOperation(t, "61301")
+	s.CheckDoctorAcceptsFiles(t, "61301")
 	checkStartOrder(t, s)
 	if journal := s.Read("run/journal"); strings.Contains(journal, "stops") {
 		t.Errorf("something has ended:\n%s", journal)

@@ -1,0 +1,53 @@
+package doctor
+
+import "github.com/supvisors/supvisors/internal/supervisor"
+
+// stallAdvice describes each cause for which an event listener gets no more events.
+var stallAdvice = map[supervisor.StallCause]struct {
+	reason, remedy string
+	// mayRecover is true if the listener may only be slow.
+	mayRecover bool
+}{
+	supervisor.StallBrokenProtocol: {
+		reason: "it has violated the event listener protocol, and is in the UNKNOWN state",
+		remedy: "let it write only READY and RESULT to stdout, and all other output to stderr",
+	},
+	supervisor.StallClosedInput: {
+		reason: "it has closed its stdin",
+		remedy: "let it keep stdin open",
+	},
+	supervisor.StallNotReady: {
+		reason:     "it has not sent READY",
+		remedy:     "let it write the line READY before each event, and flush stdout",
+		mayRecover: true,
+	},
+	supervisor.StallNoResult: {
+		reason:     "it has not responded to its last event",
+		remedy:     "let it write a RESULT after each event, and flush stdout",
+		mayRecover: true,
+	},
+	supervisor.StallRejecting: {
+		reason:     "it keeps rejecting the oldest one",
+		remedy:     "let it respond with OK, also to the events that it ignores",
+		mayRecover: true,
+	},
+}
+
+// StalledListeners reports the event listeners that are RUNNING, but get no more events.
+func StalledListeners(stalled []supervisor.StalledListener) (found []Problem) {
+	for _, listener := range stalled {
+		name, advice := listener.Name.String(), stallAdvice[listener.Cause]
+		p := Problem{
+			Severity: Error,
+			Name:     name,
+			Check:    Listener,
+			Problem:  "this listener gets no more events, because " + advice.reason,
+			Hint:     advice.remedy + "; then run supervisorctl restart " + name,
+		}
+		if advice.mayRecover {
+			p.Severity, p.Since, p.Grace = Warning, listener.Since, DefaultGrace
+		}
+		found = append(found, p)
+	}
+	return found
+}

@@ -1,0 +1,229 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// fullLoad is the highest total expected_loading of one host, in percent.
+const fullLoad = 100
+
+// A ruleReview examines the rules of one managed group of the local node.
+type ruleReview struct {
+	inventory
+	set   *rules.Set
+	group config.Group
+	app   rules.Application
+	// processes has the rules of the group's processes on all known nodes, by name.
+	processes map[string]rules.Program
+}
+
+func reviewGroups(groups []config.Group, set *rules.Set, inv inventory) (found []RuleFinding) {
+	for _, group := range groups {
+		app := set.Application(group.Name, rules.Config)
+		if !app.Managed || len(group.Specs) == 0 {
+			continue
+		}
+		r := &ruleReview{inventory: inv, set: set, group: group, app: app, processes: map[string]rules.Program{}}
+		names := inv.processesOf(group.Name)
+		for _, spec := range group.Specs {
+			names = append(names, spec.Name)
+		}
+		slices.Sort(names)
+		for _, name := range slices.Compact(names) {
+			r.processes[name] = set.Program(group.Name, name)
+		}
+		found = append(found, r.checkSequence()...)
+		if r.staysTogether() {
+			found = slices.Concat(found, r.checkLoad(), r.checkCommonNode())
+		}
+		found = append(found, r.checkPrograms()...)
+	}
+	return found
+}
+
+func (r *ruleReview) staysTogether() bool { return r.app.Distribution != rules.AllInstances }
+
+// checkSequence finds a start_sequence that only the application has, or only its programs.
+func (r *ruleReview) checkSequence() []RuleFinding {
+	needsStart := func(spec *process.Spec) bool { return !spec.Autostart && spec.Schedule == "" }
+	if !slices.ContainsFunc(r.group.Specs, needsStart) {
+		return nil
+	}
+	hasSequence := false
+	for _, p := range r.processes {
+		hasSequence = hasSequence || p.StartSequence > 0
+	}
+	if hasSequence == (r.app.StartSequence > 0) {
+		return nil
+	}
+	f, isSet := r.blameApplication("start_sequence")
+	switch {
+	case !hasSequence:
+		f.Text = r.group.Name + " has a start_sequence, but none of its programs has one, so the cluster starts nothing"
+		f.Hint = "add a start_sequence to each program that should start"
+		f.IsDoubtful = !r.isComplete()
+	case isSet, r.app.StartingStrategy == rules.Local: // The application is meant to start on request.
+		return nil
+	default:
+		f.Text = "programs of " + r.group.Name + " have a start_sequence, but the application has none, " +
+			"so they start only on request"
+		f.Hint = "give the application the start_sequence 1 to start it automatically, or else 0"
+		f.IsDoubtful = true
+	}
+	return []RuleFinding{f}
+}
+
+// checkLoad finds an application that must stay on one host, and fits on none.
+func (r *ruleReview) checkLoad() []RuleFinding {
+	load := 0
+	for _, p := range r.processes {
+		if p.StartSequence > 0 {
+			load += p.ExpectedLoad
+		}
+	}
+	if load <= fullLoad {
+		return nil
+	}
+	f, _ := r.blameApplication("distribution")
+	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because %s needs one host for an expected_loading of %d",
+		r.group.Name, r.app.Distribution, load)
+	f.Hint = fmt.Sprintf("lower the total to %d, or change the distribution", fullLoad)
+	return []RuleFinding{f}
+}
+
+// checkCommonNode finds an application that must stay together, although no allowed node or host has all of it.
+func (r *ruleReview) checkCommonNode() []RuleFinding {
+	ids := r.app.Identifiers
+	allowed := r.allowedNodes(ids)
+	mayRun := func(n inventoryNode) bool { return r.mayRunAll(n, allowed) }
+	if r.mayAllowNewcomer(ids) || slices.ContainsFunc(allowed, mayRun) {
+		return nil
+	}
+	f, _ := r.blameApplication("identifiers")
+	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because it is %s and its identifiers (%s) "+
+		"allow no node that has all its programs", r.group.Name, r.app.Distribution, ids)
+	f.Hint = "correct the identifiers, or give one of those nodes the whole group"
+	return []RuleFinding{f}
+}
+
+// mayRunAll reports whether a node may have all processes. For SINGLE_NODE, the allowed nodes of its host count too.
+func (r *ruleReview) mayRunAll(n inventoryNode, allowed []inventoryNode) bool {
+	for name := range r.processes {
+		supplies := func(other inventoryNode) bool {
+			sharesHost := r.app.Distribution == rules.SingleNode && other.Machine == n.Machine
+			counts := sharesHost || other.Identifier == n.Identifier
+			return counts && r.mayHave(other, process.Namespec{Group: r.group.Name, Process: name})
+		}
+		if !slices.ContainsFunc(allowed, supplies) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkPrograms returns the findings about the first affected process of each program.
+func (r *ruleReview) checkPrograms() (found []RuleFinding) {
+	isReported := map[string]bool{}
+	// nodesNeeded counts the processes of each program that "@" gives a node of their own.
+	nodesNeeded := map[string]int{}
+	for _, spec := range r.group.Specs {
+		if isReported[spec.Program] || spec.RunsOnSchedule() { // Jobs have their own placement and checks.
+			continue
+		}
+		if r.processes[spec.Name].Identifiers.At {
+			nodesNeeded[spec.Program]++
+		}
+		own := append(r.checkNodes(spec.Namespec(), nodesNeeded[spec.Program]), r.checkIgnored(spec.Namespec())...)
+		isReported[spec.Program] = len(own) > 0
+		found = append(found, own...)
+	}
+	return found
+}
+
+// checkNodes finds a process for which its own identifiers leave no node.
+func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFinding {
+	ids := r.processes[name.Process].Identifiers
+	if r.staysTogether() || r.mayAllowNewcomer(ids) {
+		return nil
+	}
+	var reason, hint string
+	switch allowed := r.allowedNodes(ids); {
+	case len(allowed) == 0:
+		reason, hint = "match no node", "name a node or a stereotype of this cluster"
+	case !slices.ContainsFunc(allowed, func(n inventoryNode) bool { return r.mayHave(n, name) }):
+		reason, hint = "allow no node that has the program", "correct the identifiers, or "+adviseCopy(allowed[0].Nick)
+	case ids.At && nodesNeeded > len(allowed):
+		reason, hint = "have fewer nodes than the program has processes", "lower numprocs, or write # instead of @"
+	default:
+		return nil
+	}
+	f, _ := r.blameIdentifiers(name)
+	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because its identifiers (%s) %s", name, ids, reason)
+	f.Hint = hint
+	return []RuleFinding{f}
+}
+
+// checkIgnored finds identifiers that the distribution ignores, so that a process can run on a node that they exclude.
+func (r *ruleReview) checkIgnored(name process.Namespec) []RuleFinding {
+	inForce, ignored := r.processes[name.Process].Identifiers, r.app.Identifiers
+	if r.staysTogether() {
+		inForce, ignored = ignored, inForce
+	}
+	// The user has chosen the nodes that the rule in force names, whatever the other rule says.
+	if !inForce.All || len(ignored.Names) == 0 {
+		return nil
+	}
+	excluded := slices.DeleteFunc(slices.Clone(r.nodes), func(n inventoryNode) bool {
+		return r.mayAllow(ignored, n) || !r.mayHave(n, name)
+	})
+	if len(excluded) == 0 {
+		return nil
+	}
+	f, isOwn := r.blameIdentifiers(name)
+	owner, hint := "a program", "move them to the application"
+	if !r.staysTogether() {
+		if isOwn && !inForce.Hash && !inForce.At { // The program asks for all nodes with "*".
+			return nil
+		}
+		f, isOwn = r.blameApplication("identifiers")
+		owner, hint = "an application", "move them to its programs, or set the distribution SINGLE_INSTANCE"
+	}
+	known := slices.IndexFunc(excluded, func(n inventoryNode) bool { return n.isKnown })
+	f.Name, f.Hint = name, hint
+	f.Text = fmt.Sprintf("the identifiers of %s (%s) are ignored with the distribution %s, so %s may run on %s",
+		owner, ignored, r.app.Distribution, name, excluded[max(known, 0)].Nick)
+	f.IsDoubtful = known < 0 || !isOwn // A model may serve applications with different distributions.
+	return []RuleFinding{f}
+}
+
+// blameApplication begins a finding about a rule of the application, and reports whether the files set that rule.
+func (r *ruleReview) blameApplication(rule string) (f RuleFinding, isSet bool) {
+	e := r.set.Explain(r.group.Name, "", rules.Config)
+	source := findDecision(e.ApplicationRules, rule).Source
+	f = RuleFinding{Name: process.Namespec{Group: r.group.Name}, Source: cmp.Or(source, e.Application)}
+	return f, source != rules.Source{}
+}
+
+// blameIdentifiers begins a finding about the identifiers of a process. isOwn is true if its program element sets
+// them, and not a model.
+func (r *ruleReview) blameIdentifiers(name process.Namespec) (f RuleFinding, isOwn bool) {
+	e := r.set.Explain(name.Group, name.Process, rules.Config)
+	d := findDecision(e.ProgramRules, "identifiers")
+	f = RuleFinding{Name: name, Source: cmp.Or(d.Source, e.Application)}
+	return f, len(e.Program) > 0 && d.By == e.Program[0].Name
+}
+
+func findDecision(decisions []rules.Decision, rule string) rules.Decision {
+	for _, d := range decisions {
+		if d.Rule == rule {
+			return d
+		}
+	}
+	return rules.Decision{}
+}
