@@ -179,10 +179,13 @@ func (r *ruleReview) checkIgnored(name process.Namespec) []RuleFinding {
 	if !inForce.All || len(ignored.Names) == 0 {
 		return nil
 	}
-	excluded := slices.DeleteFunc(slices.Clone(r.nodes), func(n inventoryNode) bool {
-		return r.mayAllow(ignored, n) || !r.mayHave(n, name)
+	excluded := slices.IndexFunc(r.nodes, func(n inventoryNode) bool {
+		return n.isKnown && !r.mayAllow(ignored, n) && r.mayHave(n, name)
 	})
-	if len(excluded) == 0 {
+	where := "any node that has it"
+	if excluded >= 0 {
+		where = r.nodes[excluded].Nick
+	} else if r.isComplete() {
 		return nil
 	}
 	f, isOwn := r.blameIdentifiers(name)
@@ -194,11 +197,10 @@ func (r *ruleReview) checkIgnored(name process.Namespec) []RuleFinding {
 		f, isOwn = r.blameApplication("identifiers")
 		owner, hint = "an application", "move them to its programs, or set the distribution SINGLE_INSTANCE"
 	}
-	known := slices.IndexFunc(excluded, func(n inventoryNode) bool { return n.isKnown })
 	f.Name, f.Hint = name, hint
 	f.Text = fmt.Sprintf("the identifiers of %s (%s) are ignored with the distribution %s, so %s may run on %s",
-		owner, ignored, r.app.Distribution, name, excluded[max(known, 0)].Nick)
-	f.IsDoubtful = known < 0 || !isOwn // A model may serve applications with different distributions.
+		owner, ignored, r.app.Distribution, name, where)
+	f.IsDoubtful = excluded < 0 || !isOwn // A model may serve applications with different distributions.
 	return []RuleFinding{f}
 }
 

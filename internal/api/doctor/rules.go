@@ -23,9 +23,9 @@ type RuleFinding struct {
 // String returns the position, the text and the hint.
 func (f RuleFinding) String() string { return f.Source.String() + ": " + f.Text + ": " + f.Hint }
 
-// ReviewRules compares the rules with the files of the local node. It needs no daemon.
-func ReviewRules(cfg *config.Config, options cluster.Config) []RuleFinding {
-	return reviewGroups(cfg.Groups, options.Rules, inventoryOfOptions(options))
+// ReviewRules compares the rules with the groups of the local node. It needs no daemon.
+func ReviewRules(groups []config.Group, options cluster.Config) []RuleFinding {
+	return reviewGroups(groups, options.Rules, inventoryOfOptions(options))
 }
 
 // IneffectiveRules is like ReviewRules, but also knows the programs of the other nodes. It omits doubtful findings.

@@ -270,13 +270,13 @@ func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 			p.report(level, problem.String())
 		}
 	}
-	p.checkRuleEffects(cfg, options)
+	p.checkRuleEffects(cfg.Groups, options)
 	return options
 }
 
 // checkRuleEffects reports the valid rules that do not start or place what they name.
-func (p *checker) checkRuleEffects(cfg *config.Config, options cluster.Config) {
-	for _, f := range doctor.ReviewRules(cfg, options) {
+func (p *checker) checkRuleEffects(groups []config.Group, options cluster.Config) {
+	for _, f := range doctor.ReviewRules(groups, options) {
 		level := slog.LevelWarn
 		if f.IsDoubtful {
 			level = slog.LevelInfo

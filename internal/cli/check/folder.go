@@ -4,15 +4,18 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/discovery/render"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -57,7 +60,7 @@ func (p *checker) checkFolder(dir string, variants []config.Variant) {
 		}
 	}
 	if _, err := os.Stat(filepath.Join(dir, config.AppFile)); err != nil {
-		p.checkSetRules(config.Set{Dir: dir})
+		p.checkSetRules(config.Set{Dir: dir}, variants)
 	}
 }
 
@@ -99,12 +102,12 @@ func noteShared(v config.Variant) []config.Problem {
 	}}
 }
 
-func (p *checker) checkSetRules(set config.Set) {
+func (p *checker) checkSetRules(set config.Set, variants []config.Variant) {
 	paths, _ := set.Files(config.RulesEnding) // Loading the folder has reported an error.
 	if len(paths) == 0 {
 		return
 	}
-	_, problems := rules.LoadPartly(paths, nil)
+	loaded, problems := rules.LoadPartly(paths, nil)
 	for _, problem := range problems {
 		level := slog.LevelError
 		if problem.Warning {
@@ -113,4 +116,26 @@ func (p *checker) checkSetRules(set config.Set) {
 		problem.Warning = false // The report has its own prefix.
 		p.report(level, problem.String())
 	}
+	// The nodes that will get the set are unknown, like nodes that have yet to be discovered.
+	p.checkRuleEffects(mergeGroups(variants), cluster.Config{Rules: loaded, Discovery: true})
+}
+
+// mergeGroups returns each group of the variants once, with the processes that it has in any of them.
+func mergeGroups(variants []config.Variant) (merged []config.Group) {
+	specs := map[string][]*process.Spec{}
+	isMerged := map[process.Namespec]bool{}
+	for _, v := range variants {
+		for _, group := range v.Groups {
+			for _, spec := range group.Specs {
+				if !isMerged[spec.Namespec()] {
+					isMerged[spec.Namespec()] = true
+					specs[group.Name] = append(specs[group.Name], spec)
+				}
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(specs)) {
+		merged = append(merged, config.Group{Name: name, Specs: specs[name]})
+	}
+	return merged
 }

@@ -13,6 +13,8 @@ checked=$("$SUPERVISORD" check -c "$d/1/s.conf")
 for text in '^note.*hollow has a start_sequence' '^note.*manual.*only on request' '^warning.*astray may run on n1'; do
 	grep -q "$text" <<<"$checked" || wrong "check lacks '$text': $checked"
 done
+printf '[program:hollow]\ncommand=sleep 1000\nautostart=false\n' >"$d/set.conf"
+ends_with 0 'hollow has a start_sequence' "$SUPERVISORD" check "$d"
 cluster
 lists_each_once() { [ "$(at 2 doctor | grep '(rules)' | grep -oE '(hollow|manual|astray) ' | xargs)" = 'astray hollow' ]; }
 soon lists_each_once || wrong "doctor says: $(at 2 doctor)"
