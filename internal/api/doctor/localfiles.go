@@ -86,8 +86,11 @@ func adviseCopy(nicks string) string {
 
 // areAllMembersRunning reports whether the view has the programs and the stereotypes of all members.
 func areAllMembersRunning(v *cluster.View) bool {
-	isAbsent := func(i *cluster.InstanceView) bool { return isMember(i) && i.State != cluster.InstanceRunning }
-	return v.Self != nil && isMember(v.Self) && !slices.ContainsFunc(v.Instances, isAbsent)
+	// The local node does not count, because a standalone daemon starts its scheduler only for replicas.
+	isAbsent := func(i *cluster.InstanceView) bool {
+		return i != v.Self && isMember(i) && i.State != cluster.InstanceRunning
+	}
+	return isMember(v.Self) && !slices.ContainsFunc(v.Instances, isAbsent)
 }
 
 func isMember(i *cluster.InstanceView) bool {
