@@ -2,7 +2,7 @@
 # Three of them have parts that can run alone, as in "make nightly ONLY=nemesis".
 include test/common.mk
 
-.PHONY: build demo test test-system race lint nightly format dist packages
+.PHONY: build demo test test-system race lint nightly format pictures dist packages
 
 # Writes static binaries to bin/. An older Go cannot read go.mod, and its own message does not help.
 build:
@@ -45,6 +45,12 @@ nightly: build
 # Formats Go, Python and shell code as make lint expects it.
 format:
 	@$(MAKE) -f test/source/parts.mk format
+
+# Renews the screenshots of the manual and the README. That needs Chromium.
+pictures: build
+	rm -rf bin/pictures && mkdir bin/pictures
+	$(GO) -C test/system/webui test -timeout 30m -run '^Test(ClusterOverview|Apps|LogsScreen)$$' -screens "$(CURDIR)/bin/pictures" .
+	cp $(patsubst docs/%,bin/%,$(wildcard docs/pictures/*.png)) docs/pictures
 
 # Writes to bin/dist an archive for each architecture, archives of the client for macOS and Windows, a bill of materials and
 # SHA256SUMS. With ARCH=amd64, it writes only those for Linux on one architecture.

@@ -15,7 +15,8 @@ func isIdentifierMember(name string) bool {
 		"level", "method", "options", "role", "running_failure_strategy", "severity", "signal", "starting",
 		"starting_failure_strategy", "starting_strategy", "state", "statename", "strategy", "stream", "verb":
 		return true
-	case "by", "changed", "commit", "created", "cursor", "expires", "id", "key", "sum", "time", "user", "version":
+	case "began", "by", "changed", "commit", "created", "cursor", "expires", "id", "key", "sum", "time", "user",
+		"version":
 		return true
 	}
 	return false

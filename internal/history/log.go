@@ -75,7 +75,7 @@ func (l *Log) Node() string {
 func (l *Log) Add(r Record) Record {
 	r.Time = FormatTime(time.Now())
 	r.Event = cmp.Or(r.Event, EventOther)
-	for _, member := range []*string{&r.Name, &r.User, &r.Method, &r.Result, &r.Text, &r.Outcome} {
+	for _, member := range []*string{&r.Name, &r.User, &r.Method, &r.Result, &r.Text, &r.Outcome, &r.Rollout} {
 		*member = secret.RedactCredentials(*member)
 		if len(*member) > maxText {
 			*member = strings.ToValidUTF8((*member)[:maxText], "") + "…"

@@ -37,12 +37,29 @@ type Record struct {
 	Outcome string `json:"outcome,omitempty" xmlrpc:"outcome"`
 	// PID is the process ID in a record of the kind Process, or 0. It distinguishes the parallel runs of a job.
 	PID int `json:"pid,omitempty" xmlrpc:"pid"`
+	// Rollout names the version whose roll-out has caused the event, as caller.Caller does.
+	Rollout string `json:"rollout,omitempty" xmlrpc:"rollout,omitempty"`
+	// Span is set with EventRolloutEnded and EventRolloutReported, except by releases up to 0.4.
+	Span *RolloutSpan `json:"span,omitempty" xmlrpc:"span,omitempty"`
 
 	// Job is set in a record of the kind Process if the process has a schedule.
 	Job bool `json:"job,omitempty" xmlrpc:"-"`
 	// Repeats is set in a record of the kind Problem if an earlier record has announced the problem. It is the Alarm
 	// of that record. CopyForApp sets it too.
 	Repeats string `json:"repeats,omitempty" xmlrpc:"-"`
+}
+
+// A RolloutSpan describes a roll-out that has ended, so that readers can find the records of its steps.
+type RolloutSpan struct {
+	// ID is the same on all nodes.
+	ID string `json:"id" xmlrpc:"id"`
+	// App is empty for a set or a release.
+	App string `json:"app" xmlrpc:"app"`
+	// Began is the start of the roll-out by the Master's clock, in TimeFormat.
+	Began string `json:"began" xmlrpc:"began"`
+	// Versions lists the values that Record.Rollout has in the steps.
+	Versions  []string `json:"versions" xmlrpc:"versions"`
+	HasFailed bool     `json:"failed" xmlrpc:"failed"`
 }
 
 // ResultCancelled marks a roll-out that was undone at a user's request, so that no problem remains.
@@ -83,7 +100,9 @@ const (
 	EventMasterChanged  Event = "master_changed"
 	EventMemoryRestart  Event = "memory_restart" // The daemon is stopping a process that exceeds memory_restart.
 	EventRolloutEnded   Event = "rollout_ended"
-	EventOther          Event = "other"
+	// EventRolloutReported means that a node has learned the result of a roll-out from the Master.
+	EventRolloutReported Event = "rollout_reported"
+	EventOther           Event = "other"
 )
 
 // TimeFormat is the layout of times. They are in UTC, so they sort as text.

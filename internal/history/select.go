@@ -116,7 +116,7 @@ func (r *Record) size() int64 {
 	size := int64(reflect.TypeFor[Record]().Size())
 	for _, text := range [...]string{
 		r.Time, string(r.Kind), r.Name, r.State, r.User, r.Address, r.API, r.Method, r.Result, r.Text, r.Alarm,
-		string(r.Event), r.Outcome, r.Repeats,
+		string(r.Event), r.Outcome, r.Repeats, r.Rollout,
 	} {
 		size += int64(len(text))
 	}

@@ -1,6 +1,7 @@
 package actionlog
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/supvisors/supvisors/internal/caller"
@@ -103,11 +104,12 @@ func (rec *Recorder) store(r history.Record, m *rpc.Method, args rpc.Args) {
 	}
 }
 
-// CausedBy returns r with its user, address and API set to those of the caller.
+// CausedBy returns r with its user, address, API and roll-out set to those of the caller.
 func CausedBy(by caller.Caller, r history.Record) history.Record {
 	r.User = by.User
 	r.Address = by.Address
 	r.API = string(by.API)
+	r.Rollout = cmp.Or(by.Rollout, r.Rollout)
 	return r
 }
 

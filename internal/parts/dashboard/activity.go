@@ -29,7 +29,7 @@ type ActivityEvent struct {
 // classify returns the ActivityEvent.Class of an entry, or "" if the entry is no part of an Activity.
 func classify(e *Entry) string {
 	switch {
-	case e.event == records.EventRolloutEnded:
+	case e.endsRollout():
 		return "deploy"
 	case e.event == records.EventNodeLost, e.Kind == "node" && e.Level == "bad":
 		return "lost"
@@ -76,8 +76,8 @@ func (d *Dashboard) serveActivity(w http.ResponseWriter, r *http.Request) {
 	}
 	for _, e := range entries {
 		event := ActivityEvent{Entry: e, Class: classify(&e)}
-		if e.event == records.EventRolloutEnded {
-			event.Text = e.outcome
+		if e.endsRollout() {
+			event.Text = e.Outcome
 		}
 		activity.Events = append(activity.Events, event)
 	}

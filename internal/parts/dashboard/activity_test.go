@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -26,6 +27,35 @@ func TestActivityCountsEachDeployOnce(t *testing.T) {
 	d.get("/ui/api/activity", &got)
 	if len(got.Events) != 2 {
 		t.Errorf("got %+v, want two deploys", got.Events)
+	}
+}
+
+// The first roll-out has lost its Master, the second has not, and the third had a Master of release 0.4.
+func TestActivityCountsReportedDeploys(t *testing.T) {
+	all := story("n2 a", "n3 a", "n2 b", "n1 b", "n3 b", "n1 c", "n2 c")
+	for i := range all {
+		r := &all[i]
+		r.Kind, r.Event, r.Span = records.Config, records.EventRolloutReported, &records.RolloutSpan{ID: r.State}
+		r.Outcome = "version 1 is in use"
+		if r.Node == "the-n1" {
+			r.Event = records.EventRolloutEnded
+		}
+		if r.State == "c" {
+			r.Outcome = "version 2 is in use"
+		}
+	}
+	all[5].Span = nil
+	l := newLab(t, "", "job")
+	l.cfg.Table = rows(func(string, []any) (any, error) { return all, nil })
+	d := &desk{Dashboard: l.Dashboard, t: t, site: handlertest.Serve(t, l)}
+	var got Activity
+	d.get("/ui/api/activity", &got)
+	var ids []uint64
+	for _, e := range got.Events {
+		ids = append(ids, e.ID)
+	}
+	if want := []uint64{1, 4, 6}; !slices.Equal(ids, want) {
+		t.Errorf("got the records %v, want %v", ids, want)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"log/slog"
 	"net/http"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -249,6 +250,7 @@ func (d *Dashboard) cluster(v *cluster.View) *Cluster {
 	c := renderer{view: v, past: d.past}.cluster(d.fixed)
 	c.State = d.state(c.State)
 	c.NoMajority = d.noMajority
+	c.Awaited = awaitedNodes(v, &d.cfg.Options)
 	if d.cfg.RulesRead != nil {
 		files, problems := d.cfg.RulesRead()
 		c.HasRules = len(files) > 0 || len(problems) > 0
@@ -288,7 +290,7 @@ func (d *Dashboard) publishChange() {
 func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) {
 	s := renderer{view: v, past: d.past}
 	c.Now = now()
-	if is := d.cluster(v); *d.cluster(before) != *is || !d.fixed.Clustered && before != v {
+	if is := d.cluster(v); !reflect.DeepEqual(d.cluster(before), is) || !d.fixed.Clustered && before != v {
 		c.Cluster = is
 	}
 	known := before.Applications
@@ -302,6 +304,7 @@ func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) 
 			known = nil
 		}
 	}
+	d.setVersions(c.Nodes)
 	for was, is := range cluster.DiffSorted(before.Applications, v.Applications, byName) {
 		if is == nil {
 			c.Gone = append(c.Gone, was.Name)
@@ -339,6 +342,7 @@ func (d *Dashboard) snapshot() *Snapshot {
 	for i, n := range d.view.Instances {
 		all.Nodes[i] = s.node(n)
 	}
+	d.setVersions(all.Nodes)
 	for i, app := range d.view.Applications {
 		all.Applications[i] = s.application(app)
 	}

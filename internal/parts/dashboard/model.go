@@ -47,6 +47,8 @@ type Cluster struct {
 	Conciliation string `json:"conciliation_strategy"`
 	Failure      string `json:"supvisors_failure_strategy"`
 	HasRules     bool   `json:"has_rules"` // set if the node has a rules file, even an invalid one
+	// Awaited lists the nodes that the responding node waits for. It is empty outside SYNCHRONIZATION.
+	Awaited []string `json:"awaited"`
 }
 
 // Node is one instance of the cluster.
@@ -77,6 +79,9 @@ type Node struct {
 	// otherwise.
 	Planned string `json:"planned"`
 	Machine string `json:"machine"` // equal for nodes on the same host, whose loads add up
+	// Version and Commit name the release of the node's daemon. They are empty if that is unknown.
+	Version string `json:"version"`
+	Commit  string `json:"commit"`
 }
 
 // Application is a group of processes together with its rules.

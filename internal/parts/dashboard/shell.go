@@ -55,6 +55,9 @@ func (p page) write(w *markup.Page) {
 	if master := p.All.Cluster.Master; master != "" {
 		w.Add(", Master {}", p.Nick(master))
 	}
+	for i, id := range p.All.Cluster.Awaited {
+		w.Add(", "+markup.If(i == 0, "waiting for ")+"{}", p.Nick(id))
+	}
 	w.Add("</p>\n")
 	if reason := p.All.Cluster.NoMajority; reason != "" {
 		w.Add("<p class=\"note bad\" role=\"alert\">Exclusive processes cannot run here: {}.</p>\n", reason)
@@ -94,7 +97,9 @@ func (p page) nodes(w *markup.Page) {
 	if p.All.Cluster.HasRules {
 		w.Add(`<th scope="col">Load</th>`)
 	}
+	w.Add(`<th scope="col">Processes</th><th scope="col">Release</th>`)
 	w.Add("<th scope=\"col\">Remark</th></tr></thead>\n<tbody>\n")
+	counts := countProcessesByNode(p.All.Applications)
 	for _, n := range p.All.Nodes {
 		if p.Node != "" && p.Node != n.ID {
 			continue
@@ -103,6 +108,7 @@ func (p page) nodes(w *markup.Page) {
 		if p.All.Cluster.HasRules {
 			w.Add("<td>{} %</td>", strconv.Itoa(n.Load))
 		}
+		w.Add("<td>{}</td><td>{}</td>", strconv.Itoa(counts[n.ID]), cmp.Or(n.Version, "unknown"))
 		w.Add("<td>{}", cmp.Or(n.Planned, n.Missed))
 		for _, held := range n.Held {
 			w.Add(" {}", held)
@@ -110,6 +116,19 @@ func (p page) nodes(w *markup.Page) {
 		w.Add("</td></tr>\n")
 	}
 	w.Add("</tbody>\n</table>\n")
+}
+
+// countProcessesByNode returns how many processes are up on each node.
+func countProcessesByNode(apps []Application) map[string]int {
+	counts := map[string]int{}
+	for _, app := range apps {
+		for _, p := range app.Processes {
+			for _, id := range p.On {
+				counts[id]++
+			}
+		}
+	}
+	return counts
 }
 
 func (p page) processes(w *markup.Page) {

@@ -22,9 +22,12 @@ type Entry struct {
 	Key   string `json:"key"`   // unique among all entries
 	State string `json:"state"` // the state that the process entered
 	Login string `json:"login"` // the login name contained in User
+	// The page uses these fields of the record to show a roll-out and its steps as one row.
+	Rollout string               `json:"rollout,omitempty"`
+	Span    *records.RolloutSpan `json:"span,omitempty"`
+	Outcome string               `json:"outcome,omitempty"`
 
-	event   records.Event // the Event of the record
-	outcome string        // the Outcome of the record
+	event records.Event // the Event of the record
 }
 
 // The first history query requests firstRecords records. While too few match the filter, each further query
@@ -95,12 +98,36 @@ func (e Entry) repeats(decision Entry) bool {
 	return e.transition != transition{} && e.transition == decision.transition && math.Abs(e.Time-decision.Time) < 10
 }
 
-// repeatsRollout reports whether e is the end of a roll-out that another node has recorded in one of the entries. If the
-// Master lacks an app, a second node records the result for the app's receivers, and ops.history returns both alike.
-func (e Entry) repeatsRollout(entries []Entry) bool {
-	return e.event == records.EventRolloutEnded && slices.ContainsFunc(entries, func(other Entry) bool {
-		return other.event == e.event && other.Node != e.Node && other.Text == e.Text && math.Abs(e.Time-other.Time) < 60
-	})
+// endsRollout reports whether e has the result of a roll-out.
+func (e Entry) endsRollout() bool {
+	return e.event == records.EventRolloutEnded || e.event == records.EventRolloutReported
+}
+
+// endsSameRollout reports whether other has the result of the roll-out that e ends.
+func (e Entry) endsSameRollout(other Entry) bool {
+	if e.Span != nil && other.Span != nil {
+		return e.Span.ID == other.Span.ID
+	}
+	// Releases up to 0.4 do not identify the roll-out.
+	return other.endsRollout() && other.Node != e.Node && other.Outcome == e.Outcome && math.Abs(e.Time-other.Time) < 60
+}
+
+// appendEntry adds e to the entries. Every node records the result of a roll-out, but the list gets only one of these
+// records, if possible the Master's.
+func appendEntry(entries []Entry, e Entry) []Entry {
+	if !e.endsRollout() {
+		return append(entries, e)
+	}
+	i := slices.IndexFunc(entries, e.endsSameRollout)
+	if i < 0 {
+		return append(entries, e)
+	}
+	span := cmp.Or(entries[i].Span, e.Span)
+	if entries[i].event == records.EventRolloutReported && e.event == records.EventRolloutEnded {
+		entries[i] = e
+	}
+	entries[i].Span = span
+	return entries
 }
 
 // recordedEntries pages backward through the records of all nodes until limit entries match the filter.
@@ -117,8 +144,8 @@ func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit i
 		for i := range list {
 			if e := recordEntry(v, &list[i]); !seen[e.Key] {
 				seen[e.Key] = true
-				if f.passes(&e) && !e.repeatsRollout(found) {
-					found = append(found, e)
+				if f.passes(&e) {
+					found = appendEntry(found, e)
 				}
 			}
 		}
@@ -149,7 +176,9 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 		Key:     fmt.Sprint(r.Node, " ", r.ID, " ", r.Time),
 		Login:   r.User,
 		event:   r.Event,
-		outcome: r.Outcome,
+		Outcome: r.Outcome,
+		Rollout: r.Rollout,
+		Span:    r.Span,
 		Moment: Moment{
 			ID:      uint64(r.ID),
 			Time:    node.Wall(r.When()),
@@ -166,6 +195,9 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 	}
 	if r.Kind == records.Process {
 		e.State = r.State
+	}
+	if r.Span != nil {
+		e.App = r.Span.App
 	}
 	// The name in the record may refer to a node rather than a process.
 	named := v.InstancesWithNick(r.Name)
@@ -190,7 +222,7 @@ func recordLevel(r *records.Record) string {
 		r.Event == records.EventNodeLost, r.Event == records.EventMissedRun, r.Event == records.EventLostRun:
 		return "bad"
 	case r.State == "BACKOFF", r.Kind == records.Refused, r.Result != "" && r.Result != "ok",
-		r.Event == records.EventUnhealthy:
+		r.Event == records.EventUnhealthy, r.Span != nil && r.Span.HasFailed:
 		return "warn"
 	case r.State == "RUNNING":
 		return "good"

@@ -23,6 +23,8 @@ type topology interface {
 	// predictShutdown returns the processes that stop and start when a node shuts down or restarts. The argument f
 	// lists the processes that run on that node.
 	predictShutdown(ctx context.Context, f Forecast, ends cluster.WhatIfEnds) Forecast
+	// setVersions fills in the release that each of the nodes runs.
+	setVersions(nodes []Node)
 }
 
 func newTopology(d *Dashboard) topology {
@@ -75,6 +77,17 @@ func (c clustered) predictShutdown(ctx context.Context, f Forecast, ends cluster
 	return forecastOf(value.([]cluster.Move))
 }
 
+func (c clustered) setVersions(nodes []Node) {
+	if len(nodes) == 0 {
+		return
+	}
+	versions, commits := c.node.Builds()
+	for i := range nodes {
+		n := &nodes[i]
+		n.Version, n.Commit = versions[n.ID], commits[n.ID]
+	}
+}
+
 // standalone is the topology of a daemon without a cluster. The dashboard builds its Views from the local processes.
 type standalone struct {
 	dashboard *Dashboard
@@ -103,6 +116,12 @@ func (standalone) predictShutdown(_ context.Context, f Forecast, ends cluster.Wh
 		f.Starts = append(f.Starts, Place{Process: ns.String(), Node: ends.Node})
 	}
 	return f
+}
+
+func (s standalone) setVersions(nodes []Node) {
+	for i := range nodes {
+		nodes[i].Version = s.dashboard.cfg.Version
+	}
 }
 
 func needsClusterNodeError(r JobRequest) error {

@@ -1,6 +1,9 @@
 package deploy
 
 import (
+	"fmt"
+	"time"
+
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -13,8 +16,8 @@ import (
 )
 
 // announceResults starts a goroutine that records the end of each roll-out in the history, which triggers
-// notifications. Only the Master records it, so a cluster sends one notification. If the Master lacks an app, one other
-// node records a copy for the app's own receivers. Every node records the versions that are displaced.
+// notifications. Only the Master's record has an alarm, so a cluster sends one notification. If the Master lacks an
+// app, one other node records a copy for the app's own receivers. Every node records the versions that are displaced.
 // announceResults also starts shareAffectedProcesses.
 func (d *driver) announceResults() {
 	d.spawn(d.shareAffectedProcesses)
@@ -30,13 +33,14 @@ func (d *driver) announceResults() {
 				case !hasJustEnded(rolloutFor(known, r.Subject), r, d.deps.NodeName):
 				case now.isActiveMaster:
 					record := d.deps.History.Add(resultRecord(r))
-					hasFailed := record.Alarm == config.NotifyRolloutFailed && record.Result != history.ResultCancelled
-					if hasFailed && !rollout.IsOfApp(r) {
+					if record.Span.HasFailed && !rollout.IsOfApp(r) {
 						d.shareAlarm(record)
 					}
 					d.keepSettings(&r)
 				case rollout.IsOfApp(r) && d.deps.Scheduler.View().StandsInForMaster(r.Subject.Name()):
 					d.deps.History.Add(resultRecord(r).CopyForApp())
+				default:
+					d.deps.History.Add(reportedResultRecord(r))
 				}
 			}
 			known = now.Rollouts
@@ -92,7 +96,30 @@ func resultRecord(r rollout.Rollout) history.Record {
 	record.Outcome = base.OneLine(text)
 	// The commit comes first, because the text may name the previous version too, and a long cause is cut off.
 	record.Text = base.OneLine("the roll-out has ended" + r.To.Commit.Suffix() + ": " + text)
+	record.Span = &history.RolloutSpan{
+		ID:        fmt.Sprintf("%s/%d/%d", r.Subject, r.ID.Serial, r.ID.StartedAt),
+		App:       record.Name,
+		Began:     history.FormatTime(time.UnixMilli(r.ID.StartedAt)),
+		Versions:  []string{titleWithFile(r.Subject, r.To)},
+		HasFailed: record.Alarm == config.NotifyRolloutFailed && record.Result != history.ResultCancelled,
+	}
+	if r.Phase != rollout.Done {
+		record.Span.Versions = append(record.Span.Versions, titleWithFile(r.Subject, r.From))
+	}
 	return actionlog.CausedBy(r.By, record)
+}
+
+// reportedResultRecord returns the record by which another node remembers a roll-out after the loss of the Master. It
+// has no alarm and no name, so that notifications and explanations do not repeat the result.
+func reportedResultRecord(r rollout.Rollout) history.Record {
+	result := resultRecord(r)
+	return actionlog.CausedBy(r.By, history.Record{
+		Kind:    history.Config,
+		Event:   history.EventRolloutReported,
+		Text:    "the Master reports: " + result.Outcome,
+		Outcome: result.Outcome,
+		Span:    result.Span,
+	})
 }
 
 // LocalVersions implements api.Rollouts.

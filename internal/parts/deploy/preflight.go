@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
@@ -308,7 +309,12 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	if r.IsRemoval() {
 		action = "undeploy " + r.Subject.Name()
 	}
-	d.deps.Actions.RecordAction(ctx, action, "begun", false)
+	d.deps.Actions.RecordCall(ctx, history.Record{
+		Kind:    history.Command,
+		Method:  action,
+		Result:  "begun",
+		Rollout: titleWithFile(r.Subject, r.To),
+	}, nil, nil)
 	d.awaitFollowable(response, r.Subject)
 	return r, nil
 }

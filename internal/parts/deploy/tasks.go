@@ -126,8 +126,12 @@ func causeOf(t rollout.Task) string {
 	if t.Action == rollout.Launch && t.Rollout.Phase == rollout.RollingBack {
 		v = t.Rollout.From
 	}
+	return titleWithFile(t.Rollout.Subject, v)
+}
+
+func titleWithFile(subject rollout.Subject, v rollout.Version) string {
 	if v.File == "" {
-		return t.Rollout.Subject.Title(v)
+		return subject.Title(v)
 	}
-	return t.Rollout.Subject.Title(v) + " (" + v.File + ")"
+	return subject.Title(v) + " (" + v.File + ")"
 }

@@ -53,17 +53,26 @@ schedule=@every 100d
 // newAppWorld starts three nodes that take apps. They do not run as root, because they would share /srv/store.
 func newAppWorld(t *testing.T) *world {
 	t.Helper()
+	w := configureAppWorld(t, appNodes+ingressOn)
+	for _, h := range w.nodes {
+		h.boot()
+	}
+	return w
+}
+
+// configureAppWorld is like newAppWorld, but takes the further sections of the nodes, and does not start them.
+func configureAppWorld(t *testing.T, sections string) *world {
+	t.Helper()
 	options := fleetOn
 	if os.Geteuid() == 0 {
 		options += "user=nobody\n"
 	}
-	w := configureWorld(t, 3, options+appNodes+ingressOn)
+	w := configureWorld(t, 3, options+sections)
 	for _, h := range w.nodes {
 		w.must(os.Mkdir(h.Path("site"), 0o755))
 		if os.Geteuid() == 0 {
 			w.must(exec.Command("chown", "-R", "nobody", h.Path(".")).Run())
 		}
-		h.boot()
 	}
 	return w
 }

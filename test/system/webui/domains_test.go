@@ -18,6 +18,8 @@ func testDomains(t *testing.T, w *world, open func(t *testing.T, login, page str
 	w.nodes[0].admin(t, "", "deploy", "--soak", "0", "--parallel", "3", dir)
 	tb := open(t, "ada", "ui/apps/blog")
 	tb.until("the URL is a link", `T.find('.domains a', 'http://blog.test') && T.find('.domains', 'no requests')`)
+	tb.untilEqual("the link has the port of the ingress", `T.find('.domains a').href`,
+		"http://blog.test:"+w.nodes[0].Port+"/")
 
 	request, err := http.NewRequestWithContext(t.Context(), "GET", "http://127.0.0.2:"+w.nodes[1].Port+"/<b>?key=1", nil)
 	w.must(err)

@@ -36,18 +36,33 @@ while sleep 0.7; do
 done
 `
 
-// TestScreens takes pictures of a cluster with a conflict, a lost node and a program that cannot be started.
-func TestScreens(t *testing.T) {
+// newScreensWorld starts three nodes whose programs write an access log. It skips the test without -screens.
+func newScreensWorld(t *testing.T) *world {
+	t.Helper()
 	if *screens == "" {
 		t.Skip("-screens names no directory")
 	}
-	b := newBrowser(t)
 	w := configureWorld(t, 3, "[program:gateway]\ncommand=/bin/sh @DIR@/web.sh\n")
 	for _, h := range w.nodes {
 		h.Write("web.sh", accessLog)
 		h.boot()
 	}
 	w.operating(w.nodes...)
+	return w
+}
+
+// TestLogsScreen takes the manual's picture of the merged logs.
+func TestLogsScreen(t *testing.T) {
+	w := newScreensWorld(t)
+	tb := newBrowser(t).open(t, w.nodes[0].site+"ui/logs")
+	tb.until("the lines fill the page", `document.querySelectorAll('.l').length > 40`)
+	tb.pictures("logs")
+}
+
+// TestScreens takes pictures of a cluster with a conflict, a lost node and a program that cannot be started.
+func TestScreens(t *testing.T) {
+	w := newScreensWorld(t)
+	b := newBrowser(t)
 	h := w.nodes[0]
 	h.call("supervisor.startProcess", "batch:flaky", true) // a failure, as it should be
 	w.nodes[2].must("supervisor.startProcess", loose, true)
@@ -73,7 +88,6 @@ func TestScreens(t *testing.T) {
 		{"application", "ui/apps/shop", ".moment", ""},
 		{"failure", "ui/processes/batch/flaky", ".l", ""},
 		{"log", "ui/processes/shop/web", ".l", "request"},
-		{"logs", "ui/logs", ".l", "request"},
 		{"conflicts", "ui/conflicts", ".copy", "%"},
 		{"events", "ui/events", ".moments", ""},
 		{"rules", "ui/rules?app=shop", "main details", ""},
@@ -120,6 +134,21 @@ func (tb *tab) pictures(name string) {
 		tb.scheme("light")
 		tb.saveScreenshot(name + size.suffix)
 	}
+}
+
+// wholePictures takes screenshots of a page in its full height, at the widths of a phone and a laptop.
+func (tb *tab) wholePictures(name string) {
+	tb.t.Helper()
+	tb.scheme("light")
+	for suffix, width := range map[string]int64{"-phone": 390, "": 1280} {
+		tb.do(chromedp.EmulateViewport(width, 600))
+		height := get[int64](tb, `new Promise((resolve) => {
+			requestAnimationFrame(() => requestAnimationFrame(() => resolve(document.documentElement.scrollHeight)));
+		})`)
+		tb.do(chromedp.EmulateViewport(width, height))
+		tb.saveScreenshot(name + suffix)
+	}
+	tb.do(chromedp.EmulateViewport(1440, 900))
 }
 
 // saveScreenshot waits until the page has been redrawn, and writes its picture to the directory of -screens.

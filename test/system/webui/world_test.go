@@ -49,7 +49,6 @@ port=127.0.0.1:@PORT@
 `
 
 const clustered = `[rpcinterface:supvisors]
-software_name=Lighthouse
 supvisors_list=@LIST@
 rules_files=@DIR@/rules.xml
 synchro_options=LIST

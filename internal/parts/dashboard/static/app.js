@@ -137,7 +137,7 @@ function Header() {
     ${isOperating && html`<span class="pill"><${State} word=${cluster.state} kind=${alarm}
       as=${alarm?.[2] || 'healthy'} /></span>`}
     ${cluster.clustered && html`<span class="master"><${Icon} name="star" />
-      ${cluster.master ? html`<span class="sr">Master </span>${nick(cluster.master)}` : 'no Master'}</span>`}
+      ${cluster.master ? `Master ${nick(cluster.master)}` : 'no Master'}</span>`}
     <div class="counts">${count(problems, plural(problems, 'problem'), 'ui/', 'bad')}
     ${count(c.failed, `${c.failed} failed`, 'ui/processes?state=failed', 'bad')}
     ${count(c.flapping, `${c.flapping} flapping`, 'ui/processes?state=FLAPPING', 'warn')}

@@ -156,6 +156,10 @@ export function nodeDisplayState(n) {
   return isLost(n) && n.state === 'STOPPED' ? 'LOST' : n.state;
 }
 
+// nodeRemark names the user who drained or stopped a node. Otherwise it returns the node's availability, unless
+// that is SERVING.
+export const nodeRemark = (n) => n.planned || (n.standing === 'SERVING' ? '' : n.standing);
+
 // hasRules reports whether the cluster has rules. Without them, the pages and figures about rules are hidden.
 export const hasRules = () => state.cluster.clustered && (state.cluster.has_rules || state.apps.some((a) => a.managed));
 

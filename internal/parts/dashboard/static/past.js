@@ -1,10 +1,11 @@
 // This module shows the history as a list, newest first. The daemon applies the filter.
 import { useEffect, useMemo, useRef, useState } from './vendor/standalone.module.js';
-import { html, Button, Empty, Failure, State, Memo, plural, formatTime } from './ui.js';
+import { html, Button, Empty, Failure, State, Memo, Icon, plural, formatDuration, formatTime } from './ui.js';
 import { keepLoading, nick, findNode, findProcess, state, useStore } from './store.js';
 import { get } from './router.js';
 import { isJob, isServing } from './facts.js';
 import { foldRepeats, countStarts } from './fold.js';
+import { beganAt, separateDeploySteps } from './deploysteps.js';
 import { HistoryEntry, sanitize } from './ops.js';
 
 const pageSize = 300;
@@ -59,11 +60,28 @@ function useEntries(filter, paused) {
   return { ...got, load };
 }
 
+const countFailures = (/** @type {Doc.Entry[]} */ list) =>
+  list.filter((e) => e.level === 'bad' || e.state === 'BACKOFF').length;
+
+/** Deploy is a row that opens to the steps of a deploy. @param {{ result: Doc.Entry, steps: Doc.Entry[] }} props */
+function Deploy({ result, steps }) {
+  const [open, set] = useState(false);
+  const failures = countFailures(steps);
+  const facts = [formatDuration(result.time - beganAt(result)), result.user && `by ${result.login || result.user}`];
+  return html`<li class="fold deploy"><details onToggle=${(x) => set(x.target.open)}><summary class="moment">
+    <span class="n when">${formatTime(result.time)}</span>
+    <${State} word=${result.level === 'info' ? 'good' : result.level} as="deploy" />
+    <span class="grow"><${Icon} name="right" />${sanitize(result.outcome)}</span>
+    <span class="links">${failures > 0 && html`<span class="warn">${plural(failures, 'failure')}</span>`}
+      <span class="muted">${facts.filter(Boolean).join(', ')}</span></span></summary>
+    ${open && html`<ol>${steps.map((e) => html`<${Memo} key=${e.key} draw=${HistoryEntry} e=${e} />`)}</ol>`}
+    </details></li>`;
+}
+
 /** @param {{ list: Doc.Entry[] }} props */
 function Repeats({ list }) {
   const [open, set] = useState(false);
-  const [e] = list, n = countStarts(list),
-    failures = list.filter((x) => x.level === 'bad' || x.state === 'BACKOFF').length;
+  const [e] = list, n = countStarts(list), failures = countFailures(list);
   const job = findProcess(e.process) && isJob(findProcess(e.process));
   const what = !n ? (e.kind === 'refused' ? `${sanitize(e.text)}: ${list.length} more times`
     : `${e.process} changed ${list.length} times`)
@@ -111,17 +129,22 @@ function useFoldKey() {
 export function HistoryList({ filter, density = false, paused = false }) {
   useStore('cluster');
   const { list, end, error, load } = useEntries(filter, paused);
-  const rows = useMemo(() => foldRepeats(list || []), [list]);
+  const { rest, steps } = useMemo(() => separateDeploySteps(list || []), [list]);
+  const rows = useMemo(() => foldRepeats(rest), [rest]);
   const foldKey = useFoldKey();
+  const drawRow = (/** @type {Doc.Entry[]} */ row) => {
+    const [e] = row;
+    if (steps.has(e)) return html`<${Deploy} key=${e.span.id} result=${e} steps=${steps.get(e)} />`;
+    return row.length > 1 ? html`<${Repeats} key=${foldKey(row)} list=${row} />`
+      : html`<${Memo} key=${e.key} draw=${HistoryEntry} e=${e} />`;
+  };
   const more = !end && !error && rows.length > 0;
   useEffect(() => { if (more && rows.length < minRows && list.length < maxEntries) load(true); }, [list]);
   return html`${findNode(filter.node) && !isServing(findNode(filter.node))
     && html`<p class="note">${nick(filter.node)} is down. This is what the other nodes know of it.</p>`}
     <${Failure} error=${error} reload=${() => load()} />
     ${density && rows.length > 1 && html`<${Density} list=${list} />`}
-    ${rows.length ? html`<ol class="moments">
-      ${rows.map((row) => (row.length > 1 ? html`<${Repeats} key=${foldKey(row)} list=${row} />`
-        : html`<${Memo} key=${row[0].key} draw=${HistoryEntry} e=${row[0]} />`))}</ol>`
+    ${rows.length ? html`<ol class="moments">${rows.map(drawRow)}</ol>`
     : list && !error && html`<${Empty}>No entry matches the filter.<//>`}
     ${more ? html`<${Button} label="Load older entries" onClick=${() => load(true)} />`
       : end && html`<p class="muted">There are no older entries.</p>`}`;

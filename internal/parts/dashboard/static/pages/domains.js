@@ -11,7 +11,8 @@ const refreshPause = 4000;
 function Domain({ d }) {
   const expiry = d.expires > 0 && `certificate until ${new Date(d.expires * 1000).toISOString().slice(0, 10)}`;
   const isWildcard = d.url.includes('://*.');
-  return html`<div>${isWildcard ? d.url : html`<a href=${d.url} target="_blank" rel="noreferrer">${d.url}</a>`}${' '}
+  const url = d.port ? d.url.replace(/:\/\/[^/]+/, `$&:${d.port}`) : d.url;
+  return html`<div>${isWildcard ? url : html`<a href=${url} target="_blank" rel="noreferrer">${url}</a>`}${' '}
     <small class=${d.problem && 'warn'}>${sanitize(d.problem) || expiry}</small></div>`;
 }
 

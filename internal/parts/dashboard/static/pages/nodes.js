@@ -2,14 +2,13 @@
 // lost nodes. The node page shows the processes, host statistics and log of one node.
 import { useLayoutEffect, useState } from '../vendor/standalone.module.js';
 import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Tabs, Toggle, NodeLink, AppLink,
-  ProcessLink, Choice, Empty, processPath, nodeNames, formatTime, formatDuration, plural, percent,
-  useMedia } from '../ui.js';
+  ProcessLink, Choice, Empty, processPath, nodeNames, formatTime, formatDuration, plural, useMedia } from '../ui.js';
 import { useStore, useWatch, findNode, now, findProcess, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appStatus, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
   appProblem, appDisplayState, displayState, exclusiveJobNode, hasRules, appOf, isBlockedJob,
-  isIdleCopy } from '../facts.js';
+  isIdleCopy, nodeRemark } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
@@ -19,6 +18,7 @@ import { AppWhyButton, WhyButton } from '../ops.js';
 import { HistoryList } from '../past.js';
 import { useMarks } from '../marks.js';
 import { HostHistory } from '../usage.js';
+import { AllNodes, FirstNodes } from './nodetable.js';
 
 const maxChips = 30; // The map shows at most this many processes per application and node.
 
@@ -80,10 +80,6 @@ const Meter = ({ name, value, full, title, children }) =>
   html`<div class="row small meter" title=${title}><span>${name}</span><${Bar} value=${value} label=${name}
     kind=${full && value > 90 ? 'bad' : ''} />${children}<span class="n">${Math.round(value)}%</span></div>`;
 
-// nodeRemark names the user who drained or stopped a node. Otherwise it returns the node's availability, unless
-// that is SERVING.
-const nodeRemark = (n) => n.planned || (n.standing === 'SERVING' ? '' : n.standing);
-
 function NodeHead({ n }) {
   const s = hostSamples(n.id).at(-1);
   const cpu = hostSamples(n.id).map((x) => x.cpu[0]);
@@ -126,24 +122,6 @@ const Cards = ({ nodes, apps }) =>
     html`<dt key=${a.name}><${AppLink} name=${a.name} /></dt><dd><${Chips} a=${a} n=${n} /></dd>`)}</dl>`}</section>`)}
     </div>`;
 
-function NodeTable({ nodes }) {
-  const up = (n, test) => [...state.processes.values()].filter((p) => test(p, copyAt(p, n.id))).length;
-  return html`<${Table} label="Nodes" heads=${['Node', 'State', 'Since', 'Address', ...(hasRules() ? ['Expected load'] : []),
-    'CPU', 'Memory', 'Up', 'Failed',
-    'Notes']}>${nodes.map((n) => html`<tr key=${n.id} data-row><th scope="row"><${NodeLink} id=${n.id} />
-      ${n.id === state.cluster.master ? ' (Master)' : ''}</th><td><${State} word=${nodeDisplayState(n)} />
-      <${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} /></td>
-      <td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td>
-      ${hasRules() && html`<td class="n">${n.load}%${hostLoad(n) != null && `, host ${hostLoad(n)}%`}</td>`}
-        <td class="n">${percent(hostSamples(n.id).at(-1)?.cpu[0])}</td>
-        <td class="n">${percent(hostSamples(n.id).at(-1)?.memory)}</td>
-      <td class="n">${up(n, (p) => p.on.includes(n.id))}</td>
-      <td class="n">${up(n, (p) => isFailed(p) && p.where === n.id)}</td>
-      <td>${[nodeRemark(n), (n.drained || !n.planned) && n.missed, n.starting && 'starts in progress',
-        n.stopping && 'stops in progress',
-        n.locks.length > 0 && `update locks: ${n.locks.join(', ')}`].filter(Boolean).join('; ')}</td></tr>`)}<//>`;
-}
-
 const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['Application', 'State', 'Status', 'Processes',
   'Actions']}>${apps.map((a) => html`<tr key=${a.name} data-row><th scope="row"><${AppLink} name=${a.name} /></th>
     <td><${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} /></td>
@@ -160,11 +138,12 @@ export function ClusterMap({ query }) {
   const { nodes, apps } = state;
   const isWide = useMedia(`(min-width: ${420 + nodes.length * columnWidth}px)`);
   const v = query.view || (isWide ? 'map' : 'cards');
-  const View = { nodes: NodeTable, apps: AppTable, cards: Cards }[v] || Matrix;
-  return html`<div class="acts"><h2 class="grow">Where it runs</h2>
+  const View = { nodes: AllNodes, apps: AppTable, cards: Cards }[v] || Matrix;
+  return html`${state.cluster.clustered && v !== 'nodes' && html`<${FirstNodes} nodes=${nodes} />`}
+    <div class="acts"><h2 class="grow">Where it runs</h2>
       <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(view) => updateQuery({ view })} />
     </div>
-    <${View} nodes=${nodes} apps=${apps} />
+    <${View} nodes=${nodes} apps=${apps} query=${query} />
     ${(v === 'map' || v === 'cards')
       && html`<p class="legend">
         A dashed process should run but is down. The map shows it on its last node, or on the first node of its rules.

@@ -1,5 +1,5 @@
 // This is the first page. It says what is wrong and why, whether everything runs, and what happened in the last day.
-import { html, Empty, Head, plural } from '../ui.js';
+import { html, Empty, Head, NodeLink, State, nodeNames, plural } from '../ui.js';
 import { state, useStore } from '../store.js';
 import { countStates, isIdleJob, isServing } from '../facts.js';
 import { useDeployments, usePrograms } from '../apps.js';
@@ -9,8 +9,24 @@ import { Running } from './running.js';
 import { UnfinishedRollouts } from './sets.js';
 import { Problems } from './wrong.js';
 
+const maxAwaited = 10;
+
+const ClusterState = () => html`<span>Cluster <${State} word=${state.cluster.state} /></span>
+  <span>${state.cluster.master ? html`Master <${NodeLink} id=${state.cluster.master} />` : 'no Master'}</span>`;
+
+// Synchronization says what the cluster waits for.
+function Synchronization() {
+  const { awaited } = state.cluster;
+  const more = awaited.length - maxAwaited;
+  return html`<p class="note warn synchronization" role="status">${awaited.length
+    ? html`The cluster waits for <b>${nodeNames(awaited.slice(0, maxAwaited))}</b>
+      ${more > 0 && html` and <a href="ui/?view=nodes&q=awaited">${more} more</a>`}.`
+    : 'No required node is missing.'}${' '}
+    No Master places programs until one of the <code>synchro_options</code> is met.</p>`;
+}
+
 export function OverviewPage({ query }) {
-  const { nodes, apps } = useStore('cluster');
+  const { cluster, nodes, apps } = useStore('cluster');
   const { deployments } = useDeployments();
   const { value: programs = [], error } = usePrograms();
   const activity = useActivity(day);
@@ -21,7 +37,9 @@ export function OverviewPage({ query }) {
     `${up} of ${plural(all - idle, 'process', 'processes')} running`,
     idle > 0 && `${plural(idle, 'job')} scheduled`,
   ];
-  return html`<${Head} title="Overview"><span class="muted">${summary.filter(Boolean).join(', ')}</span><//>
+  return html`<${Head} title="Overview">${cluster.clustered && html`<${ClusterState} />`}
+      <span class="muted">${summary.filter(Boolean).join(', ')}</span><//>
+    ${cluster.state === 'SYNCHRONIZATION' && html`<${Synchronization} />`}
     <${UnfinishedRollouts} /><${Problems} deployments=${deployments} programs=${programs} />
     <div class="panels">
       ${apps.length > 0 ? html`<${Running} deployments=${deployments} programs=${programs} error=${error} />`

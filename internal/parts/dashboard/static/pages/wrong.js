@@ -38,7 +38,7 @@ function NoFailure({ programs }) {
   const incomplete = programs.filter((p) => p.running < p.desired).map((p) => namespec(p.group, p.name));
   const names = [...new Set([...awaitedNames(), ...incomplete])].sort();
   if (names.length) return html`<${Awaited} names=${names} />`;
-  if (!areProblemsKnown() || state.cluster.no_majority) return null;
+  if (!areProblemsKnown() || state.cluster.no_majority || state.cluster.state === 'SYNCHRONIZATION') return null;
   return html`<p class="fine"><${State} word="good"
     as=${state.problems.items.length ? 'No errors' : 'Nothing is wrong'} /></p>`;
 }
