@@ -22,16 +22,15 @@ func awaitedNodes(v *cluster.View, cfg *cluster.Config) []string {
 	return awaited
 }
 
-// isWantedAtStart reports whether a starting cluster waits for a node. Only the synchro_options STRICT and CORE limit
-// the wait to some of the nodes.
+// isWantedAtStart reports whether a starting cluster needs a node. One of the synchro_options is enough, so the option
+// that needs the fewest nodes decides.
 func isWantedAtStart(v *cluster.View, cfg *cluster.Config, n *cluster.InstanceView) bool {
-	isStrict, needsCore := cfg.Sync[rules.SyncStrict], cfg.Sync[rules.SyncCore]
-	if cfg.Sync[rules.SyncList] || !isStrict && !needsCore {
-		return true
-	}
 	isNode := func(id cluster.Identity) bool { return id.Identifier == n.Identifier }
-	namesNode := func(name string) bool { return slices.Contains(v.Resolve(name), n) }
-	return slices.ContainsFunc(cfg.Members, isNode) ||
-		isStrict && slices.ContainsFunc(cfg.Instances, isNode) ||
-		needsCore && slices.ContainsFunc(cfg.Core, namesNode)
+	switch {
+	case cfg.Sync[rules.SyncCore]:
+		return slices.ContainsFunc(cfg.Core, func(name string) bool { return slices.Contains(v.Resolve(name), n) })
+	case cfg.Sync[rules.SyncStrict]:
+		return slices.ContainsFunc(cfg.Instances, isNode) || slices.ContainsFunc(cfg.Members, isNode)
+	}
+	return true
 }

@@ -31,6 +31,9 @@ func (d *driver) announceResults() {
 				}
 				switch {
 				case !hasJustEnded(rolloutFor(known, r.Subject), r, d.deps.NodeName):
+					if hasEndedUnseen(rolloutFor(known, r.Subject), r) {
+						d.deps.History.Add(reportedResultRecord(r))
+					}
 				case now.isActiveMaster:
 					record := d.deps.History.Add(resultRecord(r))
 					if record.Span.HasFailed && !rollout.IsOfApp(r) {
@@ -76,6 +79,12 @@ func hasJustEnded(before, now rollout.Rollout, self string) bool {
 	return now.ID.Master == self
 }
 
+// hasEndedUnseen reports whether a roll-out was so short that this node has seen only its end. An old roll-out, of
+// which a returning node learns, does not count, because its record would have the wrong time.
+func hasEndedUnseen(before, now rollout.Rollout) bool {
+	return now.Phase.Ended() && before.ID != now.ID && time.Since(time.UnixMilli(now.ID.StartedAt)) < time.Minute
+}
+
 // resultRecord returns the history record of a roll-out that has ended.
 func resultRecord(r rollout.Rollout) history.Record {
 	lines := r.ProgressLines()
@@ -117,6 +126,7 @@ func reportedResultRecord(r rollout.Rollout) history.Record {
 		Kind:    history.Config,
 		Event:   history.EventRolloutReported,
 		Text:    "the Master reports: " + result.Outcome,
+		Result:  result.Result,
 		Outcome: result.Outcome,
 		Span:    result.Span,
 	})

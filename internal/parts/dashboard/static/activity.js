@@ -54,8 +54,8 @@ export function LastDay({ value, error }) {
   };
   return html`<${Panel} title="Last 24 hours" error=${error} more=${html`<a href="ui/history?since=1d">History</a>`}>
     ${value?.missing.length > 0 && html`<p class="note warn">
-      Restarts on ${value.missing.length > maxRows ? plural(value.missing.length, 'node') : nodeNames(value.missing)}
-      ${' '}and other events that were recorded only there are missing.</p>`}
+      The history of ${value.missing.length > maxRows ? plural(value.missing.length, 'node') : nodeNames(value.missing)}
+      ${' '}is unavailable, so restarts and other events may be missing.</p>`}
     <ul class="totals">${kinds.map(total)}</ul>
     <ul class="rows">${rows.slice(0, maxRows).map((row) => html`<${Row} key=${row[0].key} events=${row} />`)}</ul>
     ${value?.truncated && html`<p class="legend">Only events since ${formatTime(events[0].time)} are counted.</p>`}<//>`;

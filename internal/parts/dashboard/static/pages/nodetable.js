@@ -61,13 +61,14 @@ const Load = ({ label, value }) => html`<td class="n">${value != null
 /** @param {{ rows: NodeRow[], isDetailed?: boolean }} props */
 function NodeTable({ rows, isDetailed }) {
   const showsRules = hasRules();
-  const heads = ['Node', 'State', ...(isDetailed ? ['Since', 'Address'] : []), 'CPU', 'Memory',
+  const heads = ['Node', 'State', ...(isDetailed ? ['Since'] : []), 'CPU', 'Memory',
     ...(showsRules ? ['Expected load'] : []), 'Processes', 'Release', 'Notes'];
   return html`<${Table} label="Nodes" kind="nodetable" heads=${heads}>${rows.map(({ n, ...r }) => html`
     <tr key=${n.id} data-row=${isDetailed}>
-      <th scope="row"><${NodeLink} id=${n.id} />${r.isMaster && html` <span class="badge">Master</span>`}</th>
+      <th scope="row"><${NodeLink} id=${n.id} />${r.isMaster && html` <span class="badge">Master</span>`}
+        ${isDetailed && html`<br /><small>${n.host}:${n.port}</small>`}</th>
       <td><${State} word=${r.word} /><${WhyButton} name=${n.nick} word=${r.word} /></td>
-      ${isDetailed && html`<td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td>`}
+      ${isDetailed && html`<td><${Since} t=${n.since} /></td>`}
       <${Load} label="CPU" value=${r.cpu} /><${Load} label="Memory" value=${r.memory} />
       ${showsRules && html`<td class="n">${n.load}%${hostLoad(n) != null && `, host ${hostLoad(n)}%`}</td>`}
       <td class="n">${isServing(n) ? html`<a href=${pagePath(['processes'], { node: n.nick })}>${r.up} up</a>

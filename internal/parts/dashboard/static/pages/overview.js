@@ -11,7 +11,7 @@ import { Problems } from './wrong.js';
 
 const maxAwaited = 10;
 
-const ClusterState = () => html`<span>Cluster <${State} word=${state.cluster.state} /></span>
+const ClusterState = () => html`<span class="row">Cluster <${State} word=${state.cluster.state} /></span>
   <span>${state.cluster.master ? html`Master <${NodeLink} id=${state.cluster.master} />` : 'no Master'}</span>`;
 
 // Synchronization says what the cluster waits for.
@@ -21,8 +21,8 @@ function Synchronization() {
   return html`<p class="note warn synchronization" role="status">${awaited.length
     ? html`The cluster waits for <b>${nodeNames(awaited.slice(0, maxAwaited))}</b>
       ${more > 0 && html` and <a href="ui/?view=nodes&q=awaited">${more} more</a>`}.`
-    : 'No required node is missing.'}${' '}
-    No Master places programs until one of the <code>synchro_options</code> is met.</p>`;
+    : 'The cluster has all required nodes.'}${' '}
+    It elects a Master and places programs once one of the <code>synchro_options</code> is met.</p>`;
 }
 
 export function OverviewPage({ query }) {
