@@ -1,6 +1,9 @@
 package deploy
 
 import (
+	"fmt"
+	"time"
+
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -13,8 +16,8 @@ import (
 )
 
 // announceResults starts a goroutine that records the end of each roll-out in the history, which triggers
-// notifications. Only the Master records it, so a cluster sends one notification. If the Master lacks an app, one other
-// node records a copy for the app's own receivers. Every node records the versions that are displaced.
+// notifications. Only the Master's record has an alarm, so a cluster sends one notification. If the Master lacks an
+// app, one other node records a copy for the app's own receivers. Every node records the versions that are displaced.
 // announceResults also starts shareAffectedProcesses.
 func (d *driver) announceResults() {
 	d.spawn(d.shareAffectedProcesses)
@@ -28,15 +31,19 @@ func (d *driver) announceResults() {
 				}
 				switch {
 				case !hasJustEnded(rolloutFor(known, r.Subject), r, d.deps.NodeName):
+					if hasEndedUnseen(rolloutFor(known, r.Subject), r) {
+						d.deps.History.Add(reportedResultRecord(r))
+					}
 				case now.isActiveMaster:
 					record := d.deps.History.Add(resultRecord(r))
-					hasFailed := record.Alarm == config.NotifyRolloutFailed && record.Result != history.ResultCancelled
-					if hasFailed && !rollout.IsOfApp(r) {
+					if record.Span.HasFailed && !rollout.IsOfApp(r) {
 						d.shareAlarm(record)
 					}
 					d.keepSettings(&r)
 				case rollout.IsOfApp(r) && d.deps.Scheduler.View().StandsInForMaster(r.Subject.Name()):
 					d.deps.History.Add(resultRecord(r).CopyForApp())
+				default:
+					d.deps.History.Add(reportedResultRecord(r))
 				}
 			}
 			known = now.Rollouts
@@ -72,6 +79,12 @@ func hasJustEnded(before, now rollout.Rollout, self string) bool {
 	return now.ID.Master == self
 }
 
+// hasEndedUnseen reports whether a roll-out was so short that this node has seen only its end. An old roll-out, of
+// which a returning node learns, does not count, because its record would have the wrong time.
+func hasEndedUnseen(before, now rollout.Rollout) bool {
+	return now.Phase.Ended() && before.ID != now.ID && time.Since(time.UnixMilli(now.ID.StartedAt)) < time.Minute
+}
+
 // resultRecord returns the history record of a roll-out that has ended.
 func resultRecord(r rollout.Rollout) history.Record {
 	lines := r.ProgressLines()
@@ -92,7 +105,31 @@ func resultRecord(r rollout.Rollout) history.Record {
 	record.Outcome = base.OneLine(text)
 	// The commit comes first, because the text may name the previous version too, and a long cause is cut off.
 	record.Text = base.OneLine("the roll-out has ended" + r.To.Commit.Suffix() + ": " + text)
+	record.Span = &history.RolloutSpan{
+		ID:        fmt.Sprintf("%s/%d/%d", r.Subject, r.ID.Serial, r.ID.StartedAt),
+		App:       record.Name,
+		Began:     history.FormatTime(time.UnixMilli(r.ID.StartedAt)),
+		Versions:  []string{titleWithFile(r.Subject, r.To)},
+		HasFailed: record.Alarm == config.NotifyRolloutFailed && record.Result != history.ResultCancelled,
+	}
+	if r.Phase != rollout.Done {
+		record.Span.Versions = append(record.Span.Versions, titleWithFile(r.Subject, r.From))
+	}
 	return actionlog.CausedBy(r.By, record)
+}
+
+// reportedResultRecord returns the record by which another node remembers a roll-out after the loss of the Master. It
+// has no alarm and no name, so that notifications and explanations do not repeat the result.
+func reportedResultRecord(r rollout.Rollout) history.Record {
+	result := resultRecord(r)
+	return actionlog.CausedBy(r.By, history.Record{
+		Kind:    history.Config,
+		Event:   history.EventRolloutReported,
+		Text:    "the Master reports: " + result.Outcome,
+		Result:  result.Result,
+		Outcome: result.Outcome,
+		Span:    result.Span,
+	})
 }
 
 // LocalVersions implements api.Rollouts.
