@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/transit"
@@ -16,6 +17,13 @@ import (
 
 // synchronizing is the state in which a cluster waits for its nodes.
 const synchronizing = "SYNCHRONIZATION"
+
+// announceWait tells a user at a terminal why the command has not ended yet.
+func (c *control) announceWait(limit time.Duration) {
+	if isTerminal(c.errOut) {
+		c.advisef("The cluster is electing a Master or starting its applications. Waiting up to %.0f s.", limit.Seconds())
+	}
+}
 
 // adviseOnClusterRefusal prints the next step if the state or the rules of the cluster have refused a command.
 func (c *control) adviseOnClusterRefusal(ctx context.Context, err error) {
@@ -29,6 +37,8 @@ func (c *control) adviseOnClusterRefusal(ctx context.Context, err error) {
 	switch server.text("fsm_statename") {
 	case synchronizing:
 		c.adviseOnSynchronization(ctx)
+	case "DISTRIBUTION":
+		c.advisef("The Master is still running the start sequence. supervisorctl sstatus shows how far it has come.")
 	case "CONCILIATION":
 		c.advisef("A process runs on several nodes. supervisorctl conflicts lists the copies, and conciliate keeps one.")
 	}

@@ -303,7 +303,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	c.changes = changes
 	defer func() { c.changes = outer }()
 	if c.elections == nil {
-		c.elections = &operation.ElectionWaiter{}
+		c.elections = &operation.ElectionWaiter{OnLongWait: c.announceWait}
 		defer func() { c.elections = nil }()
 	}
 	err := c.dispatchToTarget(ctx, in)

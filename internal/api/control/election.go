@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 const (
 	// electionTimeout is how long a command waits for the end of an election and of the distribution that follows it.
 	electionTimeout = 30 * time.Second
+	// longWait is the time after which a user would wonder what the command is doing.
+	longWait = 2 * time.Second
 	// electionPause is the time between two attempts. Supvisors' API has no method that waits for a state.
 	electionPause = 200 * time.Millisecond
 )
@@ -24,7 +27,11 @@ const (
 // whenever a node joins. After one wait has timed out, the command does not wait again. A nil ElectionWaiter never
 // waits. It is safe for concurrent use.
 type ElectionWaiter struct {
+	// OnLongWait, if not nil, is called once when a wait has lasted for longWait.
+	OnLongWait func(limit time.Duration)
+
 	hasTimedOut atomic.Bool
+	noticeOnce  sync.Once
 }
 
 // Retry repeats a call while one of the two states refuses it, and returns the last error. A refused call has had no
@@ -46,9 +53,12 @@ func (w *ElectionWaiter) wrap(call CallFunc) CallFunc {
 
 // waitWhile calls mustWait at least once, and again until it returns false or the time is up.
 func (w *ElectionWaiter) waitWhile(ctx context.Context, mustWait func() bool) {
-	deadline := time.Now().Add(electionTimeout)
+	began := time.Now()
 	for mustWait() && w != nil {
-		if !time.Now().Before(deadline) {
+		if time.Since(began) >= longWait && w.OnLongWait != nil {
+			w.noticeOnce.Do(func() { w.OnLongWait(electionTimeout) })
+		}
+		if time.Since(began) >= electionTimeout {
 			w.hasTimedOut.Store(true)
 		}
 		if w.hasTimedOut.Load() || !wakeup.Sleep(ctx, electionPause) {
