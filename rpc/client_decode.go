@@ -55,8 +55,8 @@ func koloSupportsTarget(target any) bool {
 	return v.Elem().IsZero() && koloSupportsType(v.Elem().Type(), nil)
 }
 
-// koloSupportsType reports whether kolo/xmlrpc decodes t as Assign does. It does not for an interface, in which it
-// turns an empty string into nil. The types in outer contain t.
+// koloSupportsType reports whether kolo/xmlrpc decodes t as Assign does. The result is false for an interface type,
+// because the library stores an empty string there as nil. The parameter outer lists the types that enclose t.
 func koloSupportsType(t reflect.Type, outer []reflect.Type) bool {
 	if slices.Contains(outer, t) {
 		return false // The library would not limit the nesting of a recursive type.

@@ -144,8 +144,8 @@ type operations struct {
 	members        Members
 	owners         Owners
 	catchUp        func() string
-	// configured lists the nodes in the option supvisors_list.
-	configured []cluster.Identity
+	// clusterOptions is the configuration of the cluster.
+	clusterOptions cluster.Config
 	// table is the method table that contains these methods. It is used to call a method on the local node.
 	table *rpc.Table
 	meter stats.Meter
@@ -186,7 +186,7 @@ func newOperations(deps Deps) *operations {
 		membership:      deps.Membership,
 		members:         deps.Members,
 		owners:          deps.Owners,
-		configured:      deps.Options.Instances,
+		clusterOptions:  deps.Options,
 		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,

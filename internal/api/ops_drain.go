@@ -416,7 +416,8 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	if n == nil {
 		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
 	}
-	listed := slices.ContainsFunc(o.configured, func(id cluster.Identity) bool { return id.Identifier == t.identifier })
+	isTarget := func(id cluster.Identity) bool { return id.Identifier == t.identifier }
+	listed := slices.ContainsFunc(o.clusterOptions.Instances, isTarget)
 	wasHolder := slices.Contains(o.nodeDirectory().Holders, n.Nick)
 	if n != view.Self && n.State != cluster.InstanceRunning {
 		if listed {
@@ -471,7 +472,7 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	if warning := warnOfLogins(n.Nick); !slices.Contains(remote.Warnings, warning) {
 		change.Warnings = append(change.Warnings, warning)
 	}
-	if listed && (n != view.Self || len(o.configured) > 1) {
+	if listed && (n != view.Self || len(o.clusterOptions.Instances) > 1) {
 		change.Note = removeFromListHint
 	}
 	return change

@@ -224,8 +224,8 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 	return e, nil
 }
 
-// needsNodeLine reports whether the user cannot assume that a running process is on this node. p may be nil.
-// explainReplicas names the node of a replica.
+// needsNodeLine reports whether the explanation must name the node of a running process, because the process is managed
+// or does not run on this node. p may be nil. explainReplicas names the node of a replica.
 func needsNodeLine(view *cluster.View, p *cluster.ProcessView) bool {
 	if p == nil || p.IsReplica {
 		return false

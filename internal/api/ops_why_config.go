@@ -74,7 +74,8 @@ func (r configReview) collectNotes(fresh *config.Config, err error) []ops.Config
 		return []ops.ConfigNote{{Text: "the configuration files cannot be loaded: " + cause}}
 	}
 	var notes []ops.ConfigNote
-	// The maps hold the selected processes by their groups, and the names that the selected sections may have.
+	// groups maps each group name to its selected processes. sections holds the possible names of the selected
+	// configuration sections.
 	groups, sections := map[string][]*process.Spec{}, map[string]bool{r.name: r.client.MayAccess(r.name)}
 	for _, g := range slices.Concat(fresh.Groups, r.sup.Active()) {
 		for _, spec := range g.Specs {

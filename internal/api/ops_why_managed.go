@@ -8,7 +8,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
@@ -26,8 +25,8 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 	if local.Info.State != process.Stopped || local.Spec.Replica != nil {
 		return idleReason{}
 	}
-	view, options := o.view(), o.clusterOptions()
-	p, hasRules := view.Process(local.Info.Namespec()), len(options.RulesFiles) > 0
+	view, options := o.view(), &o.clusterOptions
+	p, hasRules := view.Process(local.Info.Namespec()), o.hasRulesFiles()
 	isManaged := p != nil && view.Application(p.Namespec.Group).Rules.Managed
 	switch {
 	case local.Info.Disabled:
@@ -50,17 +49,13 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 	return reason
 }
 
-// clusterOptions returns the cluster options in force. They are zero for a standalone daemon.
-func (o *operations) clusterOptions() *config.Supvisors {
-	if o.running == nil || o.running.Supvisors == nil {
-		return &config.Supvisors{}
-	}
-	return o.running.Supvisors
+func (o *operations) hasRulesFiles() bool {
+	return o.running != nil && o.running.Supvisors != nil && len(o.running.Supvisors.RulesFiles) > 0
 }
 
 // addClusterWait adds the lines of explainClusterWait to an explanation.
 func (o *operations) addClusterWait(e *explanation) {
-	wait := explainClusterWait(o.view(), o.clusterOptions())
+	wait := explainClusterWait(o.view(), &o.clusterOptions)
 	for _, line := range []string{wait.clause, wait.advice} {
 		if line != "" {
 			e.add(whyDetail, line)
@@ -69,7 +64,7 @@ func (o *operations) addClusterWait(e *explanation) {
 }
 
 // explainClusterWait returns the state of a cluster that starts no processes at present, and else the zero value.
-func explainClusterWait(view *cluster.View, options *config.Supvisors) idleReason {
+func explainClusterWait(view *cluster.View, options *cluster.Config) idleReason {
 	if view.Self == nil {
 		return idleReason{}
 	}
@@ -82,14 +77,14 @@ func explainClusterWait(view *cluster.View, options *config.Supvisors) idleReaso
 		reason.clause += ", and waits for its nodes to agree on a Master"
 	case cluster.Off, cluster.Synchronization:
 		var steps []string
-		if nicks := strings.Join(findAwaitedNodes(view, options), ", "); nicks != "" {
+		if nicks := nameAwaitedNodes(view, options); nicks != "" {
 			reason.clause += ", and waits for " + nicks
 			steps = append(steps, "start the daemon on "+nicks+", or run supervisorctl doctor if it runs already")
 		}
-		if slices.Contains(options.SynchroOptions, rules.SyncTimeout) {
-			steps = append(steps, fmt.Sprintf("synchro_timeout limits the wait to %.0f s", options.SynchroTimeout.Seconds()))
+		if options.Sync[rules.SyncTimeout] {
+			steps = append(steps, fmt.Sprintf("synchro_timeout limits the wait to %.0f s", options.SyncTimeout.Seconds()))
 		}
-		if slices.Contains(options.SynchroOptions, rules.SyncUser) {
+		if options.Sync[rules.SyncUser] {
 			steps = append(steps, "supervisorctl end_sync ends the wait")
 		}
 		reason.advice = strings.Join(steps, "; ")
@@ -97,19 +92,13 @@ func explainClusterWait(view *cluster.View, options *config.Supvisors) idleReaso
 	return reason
 }
 
-// findAwaitedNodes returns the nicks of the other nodes that have not joined. If the core nodes suffice to end the
-// synchronization, it returns only those.
-func findAwaitedNodes(view *cluster.View, options *config.Supvisors) (nicks []string) {
-	needsOnlyCore := slices.Contains(options.SynchroOptions, rules.SyncCore) && len(options.CoreIdentifiers) > 0
-	for _, node := range view.Instances {
-		namesNode := func(name string) bool { return slices.Contains(view.Resolve(name), node) }
-		isNeeded := !needsOnlyCore || slices.ContainsFunc(options.CoreIdentifiers, namesNode)
-		hasLeft := slices.Contains(view.Self.Modes.Left, node.Identifier)
-		if isNeeded && !hasLeft && node != view.Self && node.State != cluster.InstanceRunning {
-			nicks = append(nicks, cmp.Or(node.Nick, node.Identifier))
-		}
+// nameAwaitedNodes lists the nodes that the synchronization waits for.
+func nameAwaitedNodes(view *cluster.View, options *cluster.Config) string {
+	var nicks []string
+	for _, identifier := range view.AwaitedNodes(options) {
+		nicks = append(nicks, nameNode(view, identifier))
 	}
-	return nicks
+	return strings.Join(nicks, ", ")
 }
 
 // explainDesired returns why a working cluster has not started a process that should run.
@@ -151,7 +140,8 @@ func findUnfinishedStart(
 	return nil
 }
 
-// explainUnusedCopy returns why this node has never started a managed process that the cluster does not lack.
+// explainUnusedCopy returns why this node has never started a managed process. It applies when the process runs on
+// another node, or when the cluster does not need it to run.
 func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
 	app, latest := view.Application(p.Namespec.Group), doctor.LatestCopy(p)
 	start := "supervisorctl start_process CONFIG " + p.Namespec.String() + " starts it now"

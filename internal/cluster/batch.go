@@ -81,8 +81,8 @@ func (c *Core) isRoutineHandshake(identifier string, expected InstanceState) boo
 	return c.hasManyNodes() && c.state() == Synchronization && n != nil && n.state == expected
 }
 
-// isRoutineStatus reports whether the local node may miss a peer's status, which may be nil, if the next one follows
-// at once. The node must see every state of a Master, and every reason to begin an election.
+// isRoutineStatus reports whether the local node may skip a peer's status when a newer status follows immediately. The
+// status may be nil. The node must see every state of a Master, and every reason to begin an election.
 func (c *Core) isRoutineStatus(sender string, status *Modes) bool {
 	master := c.self.modes.Master
 	switch {

@@ -8,7 +8,7 @@ import (
 
 // Each node runs the jobs of its own clients. A follower needs no Master for them, so they continue through an
 // election, and the distribution leaves their applications alone. The Master drops its own jobs in an
-// election. It admits no node while it has any, so that happens only if another node disputes its role.
+// election. The Master admits no node while it has jobs, so it drops jobs only if another node disputes its role.
 
 func (n *node) hasLastingJobs() bool { return n.modes.Protocol >= LastingJobsProtocol }
 
@@ -62,8 +62,8 @@ func (c *Core) awaitsNewTerm(cmd *command) bool {
 	return c.state() == Election && c.currentTerm() < cmd.minTerm
 }
 
-// stopLateStart adds a process to the stop job of its application if the Master has started it before it learned of
-// the user's stop.
+// stopLateStart handles a process that the Master started before learning that a user had stopped the application. It
+// adds the process to the application's stop job.
 func (c *Core) stopLateStart(p *proc, n *node) {
 	info := p.infos[n]
 	isAutomaticStart := info.ByCluster && info.State == process.Starting

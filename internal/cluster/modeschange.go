@@ -9,7 +9,8 @@ import (
 )
 
 // ModesChange describes Modes by their difference from the previous Modes of the same node. Every node sends its
-// changes to every peer, so whole Modes would make an election cost the cube of the number of nodes.
+// changes to every peer, so with complete Modes the traffic of an election would grow with the cube of the number of
+// nodes.
 type ModesChange struct {
 	// Status has the fields of the new Modes that are neither lists nor maps. It is nil if none of them has changed.
 	Status *Modes `json:"status,omitempty"`

@@ -23,7 +23,9 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 	s := &c.starter
 	if o.Action == StopProcess {
 		if legacy.IsNotRunning(ev.Reason) {
-			return // The refusal has overtaken the event of the stop, or the news that the node has restarted.
+			// The refusal has arrived before the event that reports the stop of the process, or before the
+			// notification that the node has restarted.
+			return
 		}
 		s = &c.stopper
 	}

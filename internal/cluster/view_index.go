@@ -108,8 +108,9 @@ func (p *ProcessView) At(identifier string) *ProcessInfo {
 	return nil
 }
 
-// narrowInfos returns the part of p.Infos that can have the entry of a node. Infos has the order of the nodes, so each
-// node without the process moves the entry forward by at most one place. If all nodes have it, one entry remains.
+// narrowInfos returns the part of p.Infos that can have the entry of a node. Infos is in node order, but omits the
+// nodes that lack the process. Each omitted node lowers the entry's index by at most one. If all nodes have the
+// process, the result has exactly one entry.
 func (p *ProcessView) narrowInfos(identifier string) []ProcessAt {
 	if p.index == nil {
 		return p.Infos

@@ -60,12 +60,13 @@ func (c *control) adviseOnSynchronization(ctx context.Context) {
 		c.advisef("The cluster waits in %s until one of its synchro_options is met.", synchronizing)
 		return
 	}
-	c.advisef("The cluster waits in %s, and lacks %s. Start the daemon there, or run: supervisorctl doctor",
+	c.advisef("The cluster is in the state %s, and is waiting for %s. "+
+		"Start the daemon there, or run: supervisorctl doctor",
 		synchronizing, strings.Join(absent, ", "))
 }
 
-// adviseOnOtherNodes says what other nodes run, after a terminal has got the rows of only one node. It asks no other
-// node, so that one which hangs cannot delay the command.
+// adviseOnOtherNodes prints advice about the processes on other nodes, after a terminal has shown the status of only
+// one node. It queries only the server, so that a hanging node cannot delay the command.
 func (s *statusReport) adviseOnOtherNodes(ctx context.Context, rows []statusRow) {
 	c := s.c
 	mayMislead := wantsAll(s.names) || slices.ContainsFunc(rows, statusRow.isStopped)
@@ -89,7 +90,8 @@ func (s *statusReport) adviseOnOtherNodes(ctx context.Context, rows []statusRow)
 		}
 	}
 	if copies := slices.Concat(slices.Collect(maps.Values(remote))...); len(copies) > 0 && wantsAll(s.names) {
-		c.advisef("This is only %s. Other nodes run %d more: supervisorctl status --nodes all",
+		c.advisef("This list shows only the processes of node %s. Other nodes run %d more. "+
+			"To list them, run: supervisorctl status --nodes all",
 			server.text("nick_identifier"), len(copies))
 	}
 }

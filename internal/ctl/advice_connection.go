@@ -93,7 +93,7 @@ func (c *control) connectionHint(err error) string {
 	case lacksTLS, errors.Is(err, http.ErrSchemeMismatch):
 		return "This port does not use TLS. Write http:// instead of https://."
 	case isUnanswered && client.IsHTTPS(c.serverURL):
-		return "The server does not answer. If its port has no TLS, write http:// instead of https://."
+		return "The server does not respond. If its port has no TLS, write http:// instead of https://."
 	case isForeignServer(err):
 		return "The server does not respond like the daemon. Check the scheme and the path, and " + checkPort
 	case dialError(err) == nil, errors.Is(err, syscall.EACCES):

@@ -45,7 +45,8 @@ func (c *control) adviseOnConfig(ctx context.Context, in *invocation) {
 	}
 }
 
-// formatConfigNote is like ConfigNote.String, but its command reaches the same cluster as the running one.
+// formatConfigNote is like ConfigNote.String, but the suggested command connects to the same cluster as the current
+// command.
 func (c *control) formatConfigNote(note ops.ConfigNote) string {
 	if note.Command == "" {
 		return note.Text

@@ -251,8 +251,8 @@ var checkTable = []struct {
 			Check: Behind,
 			Meaning: "A node lacks the version that the cluster uses, another version has displaced its own, or it has " +
 				"state from before it joined.",
-			Remedy: "Remove what keeps the node from catching up. For other state, the hint says how to use or delete " +
-				"it.",
+			Remedy: "Fix the cause that keeps the node from catching up. If the node has state that differs from the " +
+				"cluster's, the hint says how to use or delete that state.",
 
 			needsCluster: true,
 			alerts: []AlertPolicy{
@@ -262,7 +262,8 @@ var checkTable = []struct {
 		},
 		{
 			Check: Replicas,
-			Meaning: "Replicas are at risk: the nodes' files differ, a node cannot store counts and stops, ports " +
+			Meaning: "Replicas are at risk: the nodes' files differ, a node cannot store replica counts and " +
+				"stop requests, ports " +
 				"overlap, `nodes` matches no node, a single replica could move away from its data, all replicas " +
 				"share one host, a replica has missed a version, a secret or a restart, a restart has halted with " +
 				"[changed secrets](replicas.md#changed-secrets), a surplus copy still serves, " +
@@ -346,7 +347,7 @@ var checkTable = []struct {
 			Check: Kernel,
 			Meaning: "The kernel, a sandbox or a system call filter refuses a feature: subreaper, `clone`, `/proc`, " +
 				"`memfd_create` or inotify, and in a cluster timerfd or netlink.",
-			Remedy: "Allow the feature, unless you can do without what the problem names.",
+			Remedy: "Allow the feature, unless you do not need the functionality that the problem names.",
 		},
 		{
 			Check: Changed,
@@ -404,7 +405,8 @@ var checkTable = []struct {
 			Check: Majority,
 			Meaning: "The voters have no majority, or would lose it with one more failure. Or their number is " +
 				"unsuitable, or a change of voters is unfinished. Or the cluster has had no Master for 10 minutes.",
-			Remedy: "Bring the voters back. Use three or five, and the same on all nodes.",
+			Remedy: "Bring the voters back. Use three or five voters, and configure the same voters on " +
+				"all nodes.",
 
 			needsCluster: true,
 		},

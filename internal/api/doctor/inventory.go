@@ -79,7 +79,8 @@ func (inv inventory) mayHave(n inventoryNode, name process.Namespec) bool {
 
 func (n inventoryNode) isCalled(name string) bool { return name == n.Nick || name == n.Identifier }
 
-// mayBeStereotype reports whether a name in an identifiers rule belongs to no single node.
+// mayBeStereotype reports whether a name in an identifiers rule may be a stereotype, because no known node has that
+// name.
 func (inv inventory) mayBeStereotype(name string) bool {
 	return !slices.ContainsFunc(inv.nodes, func(n inventoryNode) bool { return n.isCalled(name) })
 }

@@ -27,7 +27,7 @@ var stallAdvice = map[supervisor.StallCause]struct {
 		mayRecover: true,
 	},
 	supervisor.StallRejecting: {
-		reason:     "it keeps rejecting the oldest one",
+		reason:     "it keeps rejecting the oldest event",
 		remedy:     "let it respond with OK, also to the events that it ignores",
 		mayRecover: true,
 	},

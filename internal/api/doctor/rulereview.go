@@ -169,13 +169,15 @@ func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFi
 	return []RuleFinding{f}
 }
 
-// checkIgnored finds identifiers that the distribution ignores, so that a process can run on a node that they exclude.
+// checkIgnored finds an identifiers rule that has no effect with the application's distribution setting. The process
+// can then run on a node that the rule excludes.
 func (r *ruleReview) checkIgnored(name process.Namespec) []RuleFinding {
 	inForce, ignored := r.processes[name.Process].Identifiers, r.app.Identifiers
 	if r.staysTogether() {
 		inForce, ignored = ignored, inForce
 	}
-	// The user has chosen the nodes that the rule in force names, whatever the other rule says.
+	// If the effective rule names specific nodes, the user has chosen them on purpose, so the ignored rule is not
+	// reported.
 	if !inForce.All || len(ignored.Names) == 0 {
 		return nil
 	}

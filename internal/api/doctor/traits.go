@@ -31,7 +31,7 @@ type Traits struct {
 	// HasAlarm is true if the node of a process has already recorded an alarm with the name of the check.
 	HasAlarm bool
 	// MayBeBlameless is true if the check may find a program down without a fault of its own, such as a job that has
-	// lost its lease. A later failure of the program itself is news.
+	// lost its lease. If the program itself fails later, that failure counts as a new problem.
 	MayBeBlameless bool
 	// alerts has the policies that differ from the default. The first one that matches a problem applies.
 	alerts []AlertPolicy

@@ -18,7 +18,8 @@ type App struct {
 	Programs []AppProgram `xmlrpc:"programs"`
 	// Data is the Data.Summary of a sticky app.
 	Data string `xmlrpc:"data,omitempty"`
-	// DataWithAbsence is the Data.SummaryWithAbsence. It is "" unless a user took the data node down.
+	// DataWithAbsence is the result of Data.SummaryWithAbsence, which says why the data node is down. It is "" unless a
+	// user took the data node down.
 	DataWithAbsence string `xmlrpc:"data_with_absence,omitempty"`
 	// Problems has the open problems of the application, the most severe first.
 	Problems []Problem `xmlrpc:"problems,omitempty"`

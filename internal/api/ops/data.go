@@ -70,7 +70,8 @@ type Data struct {
 // Summary describes the data in one line, which scripts read.
 func (d Data) Summary() string { return d.summarize(d.State) }
 
-// SummaryWithAbsence is like Summary for people. It does not call a node lost that a user has shut down.
+// SummaryWithAbsence is like Summary, but is meant for people rather than scripts. If a user has shut down the data
+// node, the line says so instead of calling the node lost.
 func (d Data) SummaryWithAbsence() string { return d.summarize(cmp.Or(d.Absence, d.State)) }
 
 func (d Data) summarize(state string) string {

@@ -15,8 +15,8 @@ func splitClauses(text string) []string {
 	return strings.Split(strings.NewReplacer(": ", "\n", ", ", "\n", "; ", "\n").Replace(text), "\n")
 }
 
-// cutCause splits a text such as "web is FATAL: cause" around the clauses that the headline has too. If the text does
-// not continue with such a clause, subject is the whole text.
+// cutCause splits a text such as "web is FATAL: cause" into the parts before and after the clauses that repeat the
+// headline. If no such clause follows the first part, subject is the whole text.
 func cutCause(text, headline string) (subject, rest string, isRepeat bool) {
 	subject, rest, _ = strings.Cut(text, ": ")
 	if _, cause, ok := strings.Cut(headline, ": "); ok && rest == "" && strings.HasSuffix(text, cause) {
@@ -34,7 +34,8 @@ func cutCause(text, headline string) (subject, rest string, isRepeat bool) {
 	return subject, rest, true
 }
 
-// shortenProblem removes the cause that the headline has from a problem and from its evidence about the named process.
+// shortenProblem avoids repeating the headline's cause. It removes that cause from the problem's text and from the
+// evidence about the named process.
 func shortenProblem(p ops.Problem, name, headline string) ops.Problem {
 	subject, rest, _ := cutCause(p.Problem, headline)
 	p.Problem = strings.TrimSuffix(subject+": "+rest, ": ")

@@ -37,7 +37,8 @@ func (k *Manager) agreesWith(ctx context.Context, identifier string) bool {
 	}
 	timeout := compareTimeout
 	if IsLarge(k.Shared()) {
-		// A newcomer is late because all members contact it. Sending it the whole list would make it later.
+		// A new node responds slowly because all members contact it. After a timeout, this node would send the whole
+		// list and slow the new node down further.
 		timeout = callTimeout
 	}
 	ctx, cancel := transit.WithTimeout(ctx, timeout)

@@ -194,7 +194,7 @@ func (r *rejoiner) tryPeer(ctx context.Context, p Peer) error {
 			continue
 		}
 		err := r.beforeJoin(ctx, addr)
-		// If that was slow, another attempt may have found the peer in the meantime.
+		// If beforeJoin was slow, another attempt may have found the peer in the meantime.
 		if err == nil && !r.isMemberAt(addr) {
 			err = r.join(addr)
 		}

@@ -7,8 +7,8 @@ import (
 )
 
 // Await runs a short request and returns its result. If ctx ends first, Await returns at once, but the request may
-// still finish within [transit.MinTimeout]. Canceling it would close its connection, so a peer that is late because
-// it is busy would get the work of another handshake.
+// still finish within [transit.MinTimeout]. Canceling the request would close its connection, and a peer that is
+// already overloaded would have to perform another handshake.
 func Await[T any](ctx context.Context, request func(context.Context) (T, error)) (T, error) {
 	var none, result T
 	if err := ctx.Err(); err != nil {

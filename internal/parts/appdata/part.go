@@ -152,8 +152,8 @@ func (p *Part) Run(ctx context.Context) {
 	}
 }
 
-// followView wakes the keepers that the change between two views concerns. A keeper that starts later needs no earlier
-// change, because it begins with the view of that time.
+// followView wakes the keepers affected by the change between two views. A keeper that starts later reads the current
+// view first, so it does not need the earlier changes.
 func (p *Part) followView(previous, v *cluster.View) {
 	if !v.HasDataMarks() && !p.hasKeepers() {
 		return

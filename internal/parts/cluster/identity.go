@@ -89,8 +89,9 @@ func (p *IdentityPart) Run(ctx context.Context) {
 	})
 }
 
-// syncNewPeer exchanges the list of members with a peer that has begun to run. All members do that at once, so those
-// of a large cluster spare the peer a handshake: they wait for the connection that the roll-outs are opening.
+// syncNewPeer exchanges the list of members with a peer that has begun to run. All members contact that peer at the
+// same time. In a large cluster, each member therefore waits for the connection that its roll-out code is opening.
+// Reusing that connection saves the peer a handshake.
 func (p *IdentityPart) syncNewPeer(ctx context.Context, identifier string) {
 	if enroll.IsLarge(p.deps.Identity.Shared()) {
 		p.deps.Cluster.AwaitFirstResponse(ctx, identifier)

@@ -250,7 +250,7 @@ func (d *Dashboard) cluster(v *cluster.View) *Cluster {
 	c := renderer{view: v, past: d.past}.cluster(d.fixed)
 	c.State = d.state(c.State)
 	c.NoMajority = d.noMajority
-	c.Awaited = awaitedNodes(v, &d.cfg.Options)
+	c.Awaited = v.AwaitedNodes(&d.cfg.Options)
 	if d.cfg.RulesRead != nil {
 		files, problems := d.cfg.RulesRead()
 		c.HasRules = len(files) > 0 || len(problems) > 0

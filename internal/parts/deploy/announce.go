@@ -79,8 +79,8 @@ func hasJustEnded(before, now rollout.Rollout, self string) bool {
 	return now.ID.Master == self
 }
 
-// hasEndedUnseen reports whether a roll-out was so short that this node has seen only its end. An old roll-out, of
-// which a returning node learns, does not count, because its record would have the wrong time.
+// hasEndedUnseen reports whether a roll-out was so short that this node has seen only its end. The result is false when
+// a returning node learns of an old roll-out, because the history record would have the wrong time.
 func hasEndedUnseen(before, now rollout.Rollout) bool {
 	return now.Phase.Ended() && before.ID != now.ID && time.Since(time.UnixMilli(now.ID.StartedAt)) < time.Minute
 }

@@ -62,7 +62,8 @@ func (c *certificates) run(ctx context.Context) {
 	c.followEarlyViews(ctx)
 }
 
-// followEarlyViews refreshes the orderer for each view until the router is in charge, whose updates then do that.
+// followEarlyViews refreshes the orderer for each new cluster view until the router takes over. From then on, the
+// router's updates refresh the orderer.
 func (c *certificates) followEarlyViews(ctx context.Context) {
 	watch := c.store.deps.Scheduler.Watch(1)
 	defer watch.Close()

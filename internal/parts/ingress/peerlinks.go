@@ -3,7 +3,8 @@ package ingress
 import "github.com/supvisors/supvisors/internal/cluster"
 
 // peerLinks counts how many of the connected peers reach each node. It reads the links of a peer only when that peer
-// has changed, because the number of all links is the square of the nodes. The zero value is ready to use.
+// has changed, because the number of links grows with the square of the number of nodes. The zero value is ready to
+// use.
 type peerLinks struct {
 	// counted holds the peers whose links are in reachedBy.
 	counted map[*cluster.InstanceView]bool

@@ -114,8 +114,8 @@ func (r *router) run(ctx context.Context) {
 	}
 }
 
-// canIgnore reports whether a new view leaves the router and the certificates without work. Roll-outs and local options
-// need no view, because their changes call refresh.
+// canIgnore reports whether a new view requires no update of the router or the certificates. Changes to roll-outs and
+// local options call refresh directly, so ignoring a view does not lose them.
 func (r *router) canIgnore(v *cluster.View) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,7 +17,8 @@ function isStepOf(e, result) {
   const { id, app, versions } = result.span;
   if (e.span) return e.span.id === id;
   if (versions.includes(e.rollout)) {
-    // A process keeps the cause of its start, but a crash after the deploy needs a row of its own.
+    // The entries of a process still name the roll-out that started it after the deploy has ended. They get no
+    // allowance for clock skew, so that a crash after the deploy has its own row.
     return secondsOutside(e, result) <= (e.kind === 'process' ? 0 : maxSkew);
   }
   const isUnrelated = e.kind === 'refused' || (e.login && e.login !== result.login);

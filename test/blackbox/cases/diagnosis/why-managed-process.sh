@@ -22,8 +22,8 @@ programs remote | node 2 "rules_files=$d/rules.xml"
 
 start 1
 expect 'STOPPED: the cluster is in the state SYNCHRONIZATION, and waits for n2' at 1 why shop:web
-expect 'lacks n2' terminal start_application CONFIG shop
-expect 'lacks n2' terminal status
+expect 'waiting for n2' terminal start_application CONFIG shop
+expect 'waiting for n2' terminal status
 expect 'supervisorctl why shop:web' terminal start shop:web
 start 2
 expect 'STOPPED: the start sequence waits for shop:step to exit' at 1 why shop:web
