@@ -32,18 +32,18 @@ func readStoredSettings(t *testing.T, file string) settings.Set {
 // TestStoredHostStop pins the name of the kind, which a round trip cannot do, because unknown kinds survive it too.
 func TestStoredHostStop(t *testing.T) {
 	key := settings.Key{Application: "shop", Kind: settings.HostStop, Name: "web/0"}
-	if mark, _ := readStoredSettings(t, "testdata/formats/settings.418ccc0.json").Get(key); mark.Value != "n1" {
+	if mark, _ := readStoredSettings(t, "testdata/formats/settings.0.2-host-stop.json").Get(key); mark.Value != "n1" {
 		t.Errorf("got the record %+v, want a host stop of n1", mark)
 	}
 }
 
 // TestStoredTaskRuns is like TestStoredHostStop, for the runs of manual tasks.
 func TestStoredTaskRuns(t *testing.T) {
-	runs := readStoredSettings(t, "testdata/formats/settings.aa94510.json").List("shop", settings.TaskRun)
+	runs := readStoredSettings(t, "testdata/formats/settings.0.3-task-runs.json").List("shop", settings.TaskRun)
 	if len(runs) != 2 || runs[0].Value != settings.Succeeded || runs[1].Value != settings.Begun {
 		t.Errorf("got the records %+v, want a run that has succeeded and one that has begun", runs)
 	}
-	runs = readStoredSettings(t, "testdata/formats/settings.6035e7e.json").List("shop", settings.TaskRun)
+	runs = readStoredSettings(t, "testdata/formats/settings.0.4-task-failures.json").List("shop", settings.TaskRun)
 	if len(runs) != 2 || runs[0].Value != settings.Failed || runs[1].Value != settings.Pending {
 		t.Errorf("got the records %+v, want a run that has failed and one that is pending", runs)
 	}

@@ -13,17 +13,25 @@ import (
 	"testing"
 )
 
-var goldenCommit = flag.String("golden", "", "add golden files for new fields, named after this `commit`")
+var rewritesGolden = flag.Bool("golden", false, "rewrite the golden files of unreleased formats")
 
-// Check compares the type T with the golden files testdata/formats/NAME.COMMIT.json. Each file holds a value with all
-// fields filled, as the code of that commit encoded it, and never changes.
+// unreleasedSuffix ends the name of the only golden file of a format that may be rewritten.
+const unreleasedSuffix = ".unreleased.json"
+
+// Check compares the type T with the golden files testdata/formats/NAME.RELEASE.json. Each file holds a value with all
+// fields filled, as that release encodes it, and never changes.
 //
 // T must decode each file without unknown fields and encode it again without loss. Each field of T must be in at least
-// one file. With the flag -golden=COMMIT, Check adds a file if that is not so.
+// one file. With the flag -golden, Check rewrites NAME.unreleased.json, or removes it if T has no unreleased fields.
 func Check[T any](t *testing.T, name string) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
 		prefix := filepath.Join("testdata", "formats", name)
+		if *rewritesGolden {
+			if err := os.RemoveAll(prefix + unreleasedSuffix); err != nil {
+				t.Fatal(err)
+			}
+		}
 		paths, err := filepath.Glob(prefix + ".*.json")
 		if err != nil {
 			t.Fatal(err)
@@ -46,11 +54,10 @@ func Check[T any](t *testing.T, name string) {
 		added := missingFrom(pinned, leaves(sample))
 		switch {
 		case len(added) == 0:
-		case *goldenCommit == "":
-			t.Errorf("no golden file has %q. If these fields are new, add a file:\n"+
-				"go test -run TestJSONFormats -golden=$(git rev-parse --short=7 HEAD)", added)
+		case !*rewritesGolden:
+			t.Errorf("no golden file has %q. If these fields are new, run:\ngo test -run TestJSONFormats -golden", added)
 		default:
-			if err := createFile(prefix+"."+*goldenCommit+".json", sample); err != nil {
+			if err := createFile(prefix+unreleasedSuffix, sample); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -112,15 +119,10 @@ func missingFrom(present, wanted map[string]any) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool { return present[key] != nil })
 }
 
-// createFile writes a new file. It refuses to replace an existing one.
+// createFile writes a file, and creates its folder if necessary.
 func createFile(path string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(data)
-	return errors.Join(err, file.Close())
+	return os.WriteFile(path, data, 0o644)
 }
