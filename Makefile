@@ -16,7 +16,9 @@ demo: build
 	bin/demo
 
 # Tests the demo, and every package outside test/. A slow test skips itself.
-test: build
+test:
+	@echo 'The first run takes about 8 minutes on two cores, most of it for compiling.'
+	@$(MAKE) build
 	$(RUN_TESTS) -save-skipped $(abspath $(SKIPPED)) -- $(TEST_FLAGS) -short ./test/system/examples/quickstart $(OUTSIDE_TEST)
 
 # Tests whole daemons, and runs what make test has skipped. Some of these tests need root.

@@ -7,6 +7,10 @@ MAKEFLAGS += --no-print-directory
 # less time. Their output and the tests are not affected.
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -vet=off '-toolexec=env GOGC=400 GOMEMLIMIT=600MiB'
 export CGO_ENABLED := 0
+# Builds are quicker without debug information and symbols. Debuggers and perf need "make build DEBUG=1".
+ifndef DEBUG
+GOFLAGS += -gcflags=all=-dwarf=false '-ldflags=-s -w'
+endif
 
 # The tests of whole daemons use the programs that make build has written.
 export PROGRAMS := $(CURDIR)/bin

@@ -47,6 +47,7 @@ func main() {
 		log.Fatal(err)
 	}
 	r := newReport(os.Stdout)
+	r.hidesSkipped = *saveSkipped != ""
 	readErr := r.read(out)
 	waitErr := cmd.Wait()
 	_, exitedNonzero := errors.AsType[*exec.ExitError](waitErr)

@@ -23,6 +23,8 @@ type report struct {
 	failed  []test
 	broken  []string          // broken lists the packages that failed although none of their tests did.
 	skipped map[string][]test // skipped groups the skipped tests by the reason given to t.Skip.
+	// hidesSkipped replaces the list of skipped tests with one line, because a later command runs them.
+	hidesSkipped bool
 }
 
 func newReport(to io.Writer) *report {
@@ -104,14 +106,18 @@ func (r *report) printSummary(elapsed time.Duration) {
 	if len(r.failed) > 0 {
 		fmt.Fprintf(r.to, "\nfailed:\n  %s\n", rerunCommand("", r.failed))
 	}
-	if len(r.skipped) > 0 {
+	if len(r.skipped) > 0 && !r.hidesSkipped {
 		fmt.Fprintln(r.to, "\nskipped:")
-	}
-	for _, reason := range slices.Sorted(maps.Keys(r.skipped)) {
-		fmt.Fprintf(r.to, "  %s\n    %s\n", reason, commandForSkipped(reason, r.skipped[reason]))
+		for _, reason := range slices.Sorted(maps.Keys(r.skipped)) {
+			fmt.Fprintf(r.to, "  %s\n    %s\n", reason, commandForSkipped(reason, r.skipped[reason]))
+		}
 	}
 	fmt.Fprintf(r.to, "\n%d passed, %d failed, %d skipped in %v\n",
 		r.passed, len(r.failed), len(r.allSkipped()), elapsed.Round(time.Second))
+	if len(r.skipped) > 0 && r.hidesSkipped {
+		fmt.Fprintln(r.to, "The skipped tests are slow, or need root or other tools. "+
+			"make test-system and make nightly run them.")
+	}
 	if len(r.broken) > 0 {
 		fmt.Fprintf(r.to, "FAIL: these packages did not build or did not finish: %s\n", strings.Join(r.broken, " "))
 	}

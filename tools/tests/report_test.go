@@ -78,3 +78,15 @@ func TestSummaryNamesBrokenPackage(t *testing.T) {
 		t.Errorf("got %q, want %q", got.String(), want)
 	}
 }
+
+func TestSummaryHidesSkippedTests(t *testing.T) {
+	var got strings.Builder
+	r := newReport(&got)
+	r.hidesSkipped = true
+	r.add(event{Action: "skip", Package: module + "rpc", Test: "TestSlow"})
+	r.printSummary(time.Second)
+	lines := strings.Split(strings.TrimSpace(got.String()), "\n")
+	if len(lines) != 2 || lines[0] != "0 passed, 0 failed, 1 skipped in 1s" || !strings.Contains(lines[1], "test-system") {
+		t.Errorf("got %q, want the counts and one line about the skipped tests", lines)
+	}
+}
