@@ -27,98 +27,33 @@
 //   - A "scheduled job" is something else: a program that runs on a schedule.
 //   - Conciliation resolves conflicts, which are managed processes that are up on several nodes.
 //
-// # Files
+// # Subjects
 //
-// Interface and data model:
+// Each paragraph names the files at which to begin. Further files of a subject have similar names.
 //
-//	core.go              Core, Config and Step
-//	event.go             events, effects, orders and requests
-//	report.go            Report, Delta and the other types that nodes exchange
-//	modeschange.go       the form in which a node sends changes of its Modes; see also listchange.go
-//	sharemodes.go        when it sends them
-//	state.go             enumerations of states, and the transition table
-//	view.go, facts.go    the immutable View, and the recent history in it
-//	request.go           handling of client requests
-//	batch.go             reconciliation after events, and batching in large clusters
-//	process.go           cluster-wide state of a process
-//	application.go       state and operational status of an application
-//	consistency.go       periodic checks for lost events
-//	removal.go           cleanup after removed processes, applications and nodes
-//	saved.go, restore.go Save and Restore, for an upgrade of the running daemon; see also prune.go
-//	legacy.go            data from earlier releases
+// Shared state. report.go has what a node publishes, modeschange.go the form of its changes, and peerreport.go their
+// receipt. process.go and application.go derive one state from the reports of all nodes, which view*.go present to
+// readers. batch.go reconciles after events, and saved.go carries everything through an upgrade in place.
 //
-// Membership and election:
+// Membership and election. node.go follows each node from its handshake to its loss, and availability.go covers nodes
+// that drain or leave. fsm.go moves the cluster through its nine states, and election.go chooses the Master. voters.go
+// and deafnodes.go keep elections working when some links fail.
 //
-//	node.go              the node type, and nodes that join or are lost
-//	peerreport.go        the handshake, and Reports and Deltas from peers
-//	fsm.go               transitions of the cluster state
-//	election.go          choice of the Master, and terms
-//	voters.go            elections with partial connectivity, and unresponsive peers
-//	deafnodes.go         peers that are heard, and do not hear
-//	availability.go      reserving, draining and leaving
-//	shutdown.go          orderly shutdown of one node
-//	downreason.go        why a node is down
-//	names.go             two nodes with the same name
-//	revoked.go           nodes with a revoked certificate
-//	forget.go            removal of lost nodes that were discovered
+// Starting and stopping. request.go and sequence*.go accept the requests of clients. starter.go and stopper.go plan
+// jobs in the order of the rules, jobs.go runs them, placement.go chooses the nodes, and orders.go sends and receives
+// the orders. done.go and hoststeps.go decide whether a wait_exit program must run again. predict*.go play a request
+// on a copy of the Core.
 //
-// Starting and stopping:
+// Desired state. records.go replicates what users have requested, and desired.go derives which processes should run.
+// missing.go explains why one of them does not, and duestarts.go starts it when that becomes possible.
 //
-//	jobs.go              jobs and their commands
-//	orders.go            sending, accepting and rejecting orders
-//	starter.go           start sequences
-//	stopper.go           stop sequences and restarts
-//	sequence*.go         the request with which front ends start or restart a part of an application
-//	placement.go         choice of a node for a start
-//	jobnode.go           choice of a node for a scheduled job
-//	retry.go             retry of a failed start on another node
-//	throttle.go          limit on the orders in flight per node
-//	pendingstarts.go     starts that the Master takes over from a lost node
-//	followerjobs.go      jobs of followers, which continue through an election
-//	deferred.go          start sequences that wait for a required process
-//	done.go              completed wait_exit programs
-//	hoststeps.go         wait_exit programs that prepare a host
-//	predict*.go          dry runs on a copy of the Core
+// Failures and partitions. failure.go applies the strategies for lost processes and for the conflicts that
+// conflicts.go finds. freeze*.go and quorum.go implement the two partition policies.
 //
-// Desired state:
-//
-//	records.go           replicated records of what users requested
-//	desired.go           which processes should run
-//	manualtasks.go       processes that run only when a user names them
-//	missing.go           processes that should run and do not
-//	duestarts.go         their start when a node returns or creates them
-//	groupupdates.go      updates of a group on the local node
-//	startmissing.go      the StartMissing request
-//
-// Replicas, starting with the overview in replica_programs.go:
-//
-//	replica_protocol.go  events, effects and published data
-//	replica_programs.go  the replicated programs, and when they are reviewed
-//	replica_layout.go    which replicas a program should have, and which it has
-//	replica_rank.go      which copies stay, and which replicas stop first
-//	replica_schedule.go  the Master's decisions: start, failover, drain and removal
-//	replica_moves.go     what the other nodes remember, so that a new Master can continue a move
-//	replica_placement.go choice of a node
-//	replica_data.go      sticky apps; datamarks.go shares their marks, and view_data.go has the queries
-//	replica_ports.go     port=auto, and overlapping ports
-//	replica_orders.go    orders in flight
-//	replica_local.go     duties of the node that holds a replica
-//	replica_view.go      state and reasons for users; replica_lookup.go has the queries
-//	replica_requests.go  waiting requests; see also replica_control.go, replica_scale.go and replica_rebalance.go
-//	replica_restart*.go  restarts, their stored records, and the replicas that have missed one
-//	replica_tasks.go     the single run of a manual task
-//	replica_supvisors.go replicas in Supvisors' methods
-//	settings*.go         replication and storage of counts, stops and secrets
-//
-// Failures, conflicts and network partitions:
-//
-//	failure.go           running failure strategies and conciliation strategies
-//	conflicts.go         detection of conflicts
-//	doublestart.go       two nodes that start the same process at once
-//	unseenconflicts.go   conflicts that the Master cannot see
-//	freeze.go            partition_policy FREEZE
-//	freezestore.go       FREEZE across a restart of the node
-//	quorum.go            partition_policy QUORUM
-//	failover.go          failover under QUORUM
-//	duplicates.go        detection of several live copies under QUORUM
+// Replicas. The files replica_*.go form a scheduler of their own, with an overview in replica_programs.go. Every node
+// compares the replicas that a program should have with those that it has (replica_layout.go), and the Master repairs
+// the difference (replica_schedule.go). Three rules keep a program serving meanwhile: the budget limits how many
+// replicas may be down (replica_budget.go), an extra replica serves during a replacement (replica_spare*.go), and a new
+// process must pass its checks before the next one stops (replica_gate.go). settings*.go replicate and store the
+// counts, stops and secrets.
 package cluster

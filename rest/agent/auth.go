@@ -3,7 +3,7 @@ package agent
 import (
 	"net/http"
 
-	"github.com/supvisors/supvisors/rest/internal/ingress"
+	"github.com/supvisors/supvisors/rest/internal/dispatch"
 )
 
 // client holds the permissions of the sender of a request.
@@ -18,6 +18,6 @@ func (h *Handler) authenticate(r *http.Request) (client, error) {
 		scope := h.cfg.Agent.Scope(key)
 		return client{scope: scope}, scope != Nothing
 	}
-	return ingress.Caller(h.authenticator, r, open, client{scope: Global}, client{scope: Read},
+	return dispatch.Caller(h.authenticator, r, open, client{scope: Global}, client{scope: Read},
 		client{scope: Global, keyless: true})
 }

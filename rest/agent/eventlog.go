@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/supvisors/supvisors/rest/internal/ingress"
+	"github.com/supvisors/supvisors/rest/internal/dispatch"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
@@ -17,7 +17,7 @@ func (c *call) eventSelection() (url.Values, error) {
 		// The parse error is omitted, because it may contain the key.
 		return nil, &BadSelection{"the query cannot be read"}
 	}
-	query.Del(ingress.KeyParam)
+	query.Del(dispatch.KeyParam)
 	return query, nil
 }
 

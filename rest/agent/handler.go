@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/rest/internal/dispatch"
 	"github.com/supvisors/supvisors/rest/internal/door"
-	"github.com/supvisors/supvisors/rest/internal/ingress"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
@@ -37,19 +37,19 @@ type Door = door.Door
 // A Handler is an [http.Handler] that serves the agent API.
 type Handler struct {
 	cfg           Config
-	authenticator *ingress.Authenticator
-	routes        *ingress.Table[route]
+	authenticator *dispatch.Authenticator
+	routes        *dispatch.Table[route]
 }
 
 // New returns a Handler for cfg.Agent. It returns an error if cfg.Origins contains an invalid origin.
 func New(cfg Config) (*Handler, error) {
 	cfg.Organization = cmp.Or(cfg.Organization, "supvisors")
 	cfg.Log = cmp.Or(cfg.Log, slog.Default())
-	authenticator, err := ingress.New(cfg.Door, cfg.Log)
+	authenticator, err := dispatch.New(cfg.Door, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
-	table := ingress.NewTable(routes, func(r *route) (path, verb string) { return r.path, r.verb })
+	table := dispatch.NewTable(routes, func(r *route) (path, verb string) { return r.path, r.verb })
 	return &Handler{cfg: cfg, authenticator: authenticator, routes: table}, nil
 }
 
@@ -100,7 +100,7 @@ type call struct {
 	w             http.ResponseWriter
 	r             *http.Request
 	cfg           *Config
-	authenticator *ingress.Authenticator
+	authenticator *dispatch.Authenticator
 	agent         Agent
 	*route
 	params map[string]string // params holds the path parameters, still URL-escaped.

@@ -3,7 +3,7 @@ package device
 import (
 	"net/http"
 
-	"github.com/supvisors/supvisors/rest/internal/ingress"
+	"github.com/supvisors/supvisors/rest/internal/dispatch"
 )
 
 // access is the permission level that a route requires.
@@ -44,6 +44,6 @@ func (s Scope) canSeeSecrets(app string) bool {
 
 // authenticate returns the scope of the request's client, or an error that explains the rejection.
 func (h *Handler) authenticate(r *http.Request) (Scope, error) {
-	return ingress.Caller(h.authenticator, r, h.cfg.Device.Scope, Scope{Global: true}, Scope{Read: true},
+	return dispatch.Caller(h.authenticator, r, h.cfg.Device.Scope, Scope{Global: true}, Scope{Read: true},
 		Scope{Global: true, Keyless: true})
 }

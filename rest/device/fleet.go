@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/rest/internal/ingress"
+	"github.com/supvisors/supvisors/rest/internal/dispatch"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
@@ -155,7 +155,7 @@ func withoutKey(query string) string {
 	parts := slices.DeleteFunc(strings.Split(query, "&"), func(part string) bool {
 		name, _, _ := strings.Cut(part, "=")
 		name, err := url.QueryUnescape(name)
-		return err == nil && name == ingress.KeyParam
+		return err == nil && name == dispatch.KeyParam
 	})
 	return strings.Join(parts, "&")
 }

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/supvisors/supvisors/rest/internal/dispatch"
 	"github.com/supvisors/supvisors/rest/internal/door"
-	"github.com/supvisors/supvisors/rest/internal/ingress"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 
@@ -26,18 +26,18 @@ type Door = door.Door
 // A Handler is an [http.Handler] that serves the device API.
 type Handler struct {
 	cfg           Config
-	authenticator *ingress.Authenticator
-	routes        *ingress.Table[route]
+	authenticator *dispatch.Authenticator
+	routes        *dispatch.Table[route]
 }
 
 // New returns a Handler for cfg.Device. It returns an error if cfg.Origins contains an invalid origin.
 func New(cfg Config) (*Handler, error) {
 	cfg.Log = cmp.Or(cfg.Log, slog.Default())
-	authenticator, err := ingress.New(cfg.Door, cfg.Log)
+	authenticator, err := dispatch.New(cfg.Door, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
-	table := ingress.NewTable(routes, func(r *route) (path, verb string) { return r.path, r.verb })
+	table := dispatch.NewTable(routes, func(r *route) (path, verb string) { return r.path, r.verb })
 	return &Handler{cfg: cfg, authenticator: authenticator, routes: table}, nil
 }
 
@@ -96,7 +96,7 @@ func (h *Handler) serve(
 }
 
 // findRoute looks up the route for a request, and tolerates a trailing slash in the path.
-func (h *Handler) findRoute(r *http.Request) ingress.Match[route] {
+func (h *Handler) findRoute(r *http.Request) dispatch.Match[route] {
 	match := h.routes.Find(r)
 	if path, slash := strings.CutSuffix(r.URL.EscapedPath(), "/"); match.Path == "" && slash {
 		r = r.Clone(r.Context())

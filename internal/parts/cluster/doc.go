@@ -1,4 +1,4 @@
-// Package cluster has the parts that make the daemon a node of a cluster. Start reading at [Parts].
+// Package cluster has the parts that make the daemon a node of a cluster. Start reading at [NewPlan].
 //
 //   - cluster.go: cluster options and rules files
 //   - identity.go: node certificates

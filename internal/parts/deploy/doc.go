@@ -9,20 +9,25 @@
 //   - A version is committed once all nodes have passed their trials. A failed trial causes a rollback.
 //   - A node that missed a roll-out catches up by adopting the committed version.
 //
-// Start reading at part.go, driver.go, kinds.go and tasks.go. The other files are grouped as follows:
+// Start reading at part.go, driver.go and tasks.go. Each of the following paragraphs names the files at which to begin.
+// Further files of a subject have similar names.
 //
-//   - Requests: apply.go, deploy.go, upload.go, receive.go, preflight.go, authorize.go and status.go.
-//   - Tasks: trials.go, rollback.go, migration.go, starts.go and catchup.go.
-//   - Replicas: replicaplan.go, replicatasks.go and spared.go.
-//   - Sets: sets.go, setfiles.go, proposedrules.go and plan*.go.
-//   - Releases: releases.go.
-//   - Apps: apps.go, apprequests.go, appplan.go, appmanifest.go, apppath.go and appaccess.go.
-//   - The code of releases and apps: versionstore.go, folders.go, holders.go and command.go. Package appdir has
-//     all access to their paths.
-//   - The templates of sets and apps: templates.go.
-//   - Communication between nodes: peers.go, transfer.go, content*.go, download.go and relay.go.
-//   - The differences between a cluster and a standalone daemon: topology.go.
-//   - Progress and command output: follow*.go, output*.go and notes.go.
-//   - In-place upgrades and older daemons: upgrade.go, resume.go and compat.go.
-//   - Checks for the doctor command: verify.go, identity.go and leftovers.go.
+// The three kinds. kinds.go has the interface that sets (set*.go), releases (releases.go) and apps (apps.go and the
+// other app*.go) implement. versionstore.go keeps their code, and package appdir has all access to their paths.
+//
+// Requests. apply.go, deploy.go and upload*.go receive a version, and plan*.go say what it would change. preflight.go
+// refuses a version before anything changes, with the help of authorize.go and, for older nodes, features.go.
+//
+// Tasks. A node fetches a version (content*.go), runs its commands (command.go and migration.go), and switches to it
+// (trials.go and replica*.go). rollback.go undoes the switch, and catchup.go serves a node that was away.
+//
+// Verdicts. judges.go decides whether a new version works. page*.go compare its front page with the old one,
+// request*.go weigh the visitors' failed requests, and restart*.go apply the same to a restart with changed secrets.
+//
+// Protection of data. appdata.go, appshared.go and appwritten.go keep a deploy from leaving an app's files behind.
+// displaced.go and kept*.go preserve versions that would otherwise be lost.
+//
+// Peers and users. peers.go and updates.go exchange the state of the roll-outs, and topology.go hides whether there is
+// a cluster. follow*.go and output*.go show the progress, and verify.go has checks for the doctor command. upgrade.go
+// and resume.go continue a roll-out after an upgrade in place.
 package deploy
