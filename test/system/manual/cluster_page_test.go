@@ -63,14 +63,14 @@ func createCluster(t *testing.T, hosts []host) {
 	}
 }
 
-// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/advanced/xml-rules.md on three
+// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/cluster/xml-rules.md on three
 // hosts, and then simulates the loss of the first host.
 func TestCluster(t *testing.T) {
 	s := story.OpenPage(t, "../../../docs/cluster/nodes.md")
 	defer s.KillAll()
 	hosts := installHosts(t, s)
 	createCluster(t, hosts)
-	ruleSteps := blocks(manual(t)["../../../docs/advanced/xml-rules.md"], "sh")
+	ruleSteps := blocks(manual(t)["../../../docs/cluster/xml-rules.md"], "sh")
 	for _, h := range hosts {
 		h.do(t, ruleSteps[0])
 	}
