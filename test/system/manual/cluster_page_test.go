@@ -11,6 +11,25 @@ import (
 	"github.com/supvisors/supvisors/test/system/story"
 )
 
+// TestClusterTutorial plays docs/start/cluster.md as an ordinary user.
+func TestClusterTutorial(t *testing.T) {
+	t.Parallel()
+	s := story.OpenPage(t, "../../../docs/start/cluster.md")
+	s.NotRoot(t)
+	for _, title := range []string{
+		"Describe the programs", "Write the rules", "Start the nodes", "Watch the start sequence",
+	} {
+		s.Play(t, title)
+	}
+	s.CheckDoctorAcceptsFiles(t, "61903")
+	for _, title := range []string{
+		"Lose a node", "Bring the node back", "Cause a conflict", "Resolve the conflict", "Stop the cluster",
+	} {
+		s.Play(t, title)
+	}
+	s.End(t)
+}
+
 // host simulates one host of docs/cluster/nodes.md with a port and a folder that replaces /etc/supervisor.
 type host struct {
 	*story.Story
