@@ -11,6 +11,25 @@ import (
 	"github.com/supvisors/supvisors/test/system/story"
 )
 
+// TestClusterTutorial plays docs/start/cluster.md as an ordinary user.
+func TestClusterTutorial(t *testing.T) {
+	t.Parallel()
+	s := story.OpenPage(t, "../../../docs/start/cluster.md")
+	s.NotRoot(t)
+	for _, title := range []string{
+		"Describe the programs", "Write the rules", "Start the nodes", "Watch the start sequence",
+	} {
+		s.Play(t, title)
+	}
+	s.CheckDoctorAcceptsFiles(t, "61903")
+	for _, title := range []string{
+		"Lose a node", "Bring the node back", "Cause a conflict", "Resolve the conflict", "Stop the cluster",
+	} {
+		s.Play(t, title)
+	}
+	s.End(t)
+}
+
 // host simulates one host of docs/cluster/nodes.md with a port and a folder that replaces /etc/supervisor.
 type host struct {
 	*story.Story
@@ -63,14 +82,14 @@ func createCluster(t *testing.T, hosts []host) {
 	}
 }
 
-// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/advanced/xml-rules.md on three
+// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/cluster/xml-rules.md on three
 // hosts, and then simulates the loss of the first host.
 func TestCluster(t *testing.T) {
 	s := story.OpenPage(t, "../../../docs/cluster/nodes.md")
 	defer s.KillAll()
 	hosts := installHosts(t, s)
 	createCluster(t, hosts)
-	ruleSteps := blocks(manual(t)["../../../docs/advanced/xml-rules.md"], "sh")
+	ruleSteps := blocks(manual(t)["../../../docs/cluster/xml-rules.md"], "sh")
 	for _, h := range hosts {
 		h.do(t, ruleSteps[0])
 	}
