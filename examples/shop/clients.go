@@ -44,6 +44,17 @@ func (d database) totals(ctx context.Context) (t totals, err error) {
 	return t, json.NewDecoder(resp.Body).Decode(&t)
 }
 
+func (d database) placeOrder(ctx context.Context) error {
+	status, body, err := d.post(ctx, "/load", nil)
+	if err != nil {
+		return fmt.Errorf("place an order: %w", err)
+	}
+	if status != http.StatusOK {
+		return fmt.Errorf("place an order: status %d: %s", status, body)
+	}
+	return nil
+}
+
 // runLoad puts orders into the database and exits.
 func runLoad(ctx context.Context, args []string) error {
 	var db database
@@ -53,12 +64,26 @@ func runLoad(ctx context.Context, args []string) error {
 		f.IntVar(&orders, "orders", 200, "number of orders to load")
 	})
 	for range orders {
-		if status, body, err := db.post(ctx, "/load", nil); err != nil || status != http.StatusOK {
-			return fmt.Errorf("load: status %d %s %w", status, body, err)
+		if err := db.placeOrder(ctx); err != nil {
+			return err
 		}
 	}
 	fmt.Println(orders, "orders loaded")
 	return nil
+}
+
+// keepOrdering simulates customers. It places an order after each interval, until ctx is canceled.
+func keepOrdering(ctx context.Context, db database, interval time.Duration) {
+	for {
+		pause(ctx, interval)
+		err := db.placeOrder(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			fmt.Println(err)
+		}
+	}
 }
 
 // runWork processes orders one at a time. While the database is unreachable, it retries every second.

@@ -55,9 +55,11 @@ func openStore(file string) (*store, error) {
 
 func runDB(ctx context.Context, args []string) error {
 	var addr, file string
+	var orderEvery time.Duration
 	parseFlags("db", args, func(f *flag.FlagSet) {
 		f.StringVar(&addr, "addr", "127.0.0.1:61010", "address to listen on")
 		f.StringVar(&file, "file", "shop.json", "file to keep the orders in")
+		f.DurationVar(&orderEvery, "order-every", 0, "interval at which simulated customers order; 0 for never")
 	})
 	s, err := openStore(file)
 	if err != nil {
@@ -69,6 +71,9 @@ func runDB(ctx context.Context, args []string) error {
 	mux.HandleFunc("POST /take", s.take)
 	mux.HandleFunc("POST /done", s.done)
 	mux.HandleFunc("GET /", s.show)
+	if orderEvery > 0 {
+		go keepOrdering(ctx, database{addr: addr}, orderEvery)
+	}
 	return serve(ctx, addr, mux)
 }
 

@@ -88,7 +88,9 @@ func TestGuidesWithDemo(t *testing.T) {
 		"examples/clients/goclient")
 	laptop := newMachine(t, "laptop", binaries)
 	laptop.sh("mkdir -p examples/quickstart/shop examples/quickstart/run")
-	for _, name := range []string{"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf"} {
+	for _, name := range []string{
+		"node1.conf", "node2.conf", "node3.conf", "apis.conf", "my_movies.conf", "rules.xml", "shop/supvisors.conf",
+	} {
 		text, err := os.ReadFile("../../../examples/quickstart/" + name)
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +99,7 @@ func TestGuidesWithDemo(t *testing.T) {
 	}
 	laptop.background("demo -bin " + binaries + " >demo.out 2>&1")
 	laptop.await("cat demo.out; grep -q 'Ctrl-C ends' demo.out")
-	laptop.await("supervisorctl -c examples/quickstart/node2.conf sstatus | grep -c RUNNING | grep -x 6")
+	laptop.await("supervisorctl -c examples/quickstart/node2.conf sstatus | grep -c RUNNING | grep -x 8")
 	for _, name := range guides {
 		text, _ := splitPage(t, name, securedHeading)
 		laptop.playGuide(text)

@@ -1,6 +1,8 @@
 package quickstart
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -8,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,7 +43,7 @@ func checkClients(t *testing.T, d *demo, url string) {
 		awaitOutput(t, want, findOrSkip(t, "python3"), "-c", script, withLogin)
 	})
 	t.Run("curl", func(t *testing.T) {
-		want := `(?s)(.*"statename": ?"RUNNING"){6}`
+		want := `(?s)(.*"statename": ?"RUNNING"){8}`
 		awaitOutput(t, want, findOrSkip(t, "curl"), "-sSf", "--noproxy", "*", withLogin+"/supvisors/all_process_info")
 	})
 	t.Run("prometheus", func(t *testing.T) {
@@ -53,56 +56,104 @@ func checkClients(t *testing.T, d *demo, url string) {
 	})
 }
 
-// checkPrintedClients runs the commands that the demo prints and the README shows for each kind of client.
+// checkPrintedClients runs the commands that the demo prints for each kind of client.
 func checkPrintedClients(t *testing.T, d *demo) {
-	readmeCommands := readClientCommands(t, d)
-	for i, client := range []struct{ name, needs, want string }{
-		{name: "supervisorctl", needs: "sh", want: `(?s)(.*RUNNING){6}`},
+	for _, client := range []struct{ name, needs, want string }{
+		{name: "supervisorctl", needs: "sh", want: `(?s)(.*RUNNING){8}`},
 		{name: "XML-RPC", needs: "python3", want: `'statename': 'RUNNING'`},
 		{name: "REST", needs: "curl", want: `"statename": "RUNNING"`},
 		{name: "Prometheus", needs: "curl", want: `program="web"} 3\n`},
+		{name: "gateway", needs: "curl", want: `"my_movies".*"statename": "RUNNING"`},
+		{name: "device API", needs: "curl", want: `"api_port":`},
+		{name: "agent API", needs: "curl", want: `"state":"configured"`},
 	} {
 		d.readUntil(t, client.name+`.*:$`)
 		command := d.readUntil(t, `^  (.+)`)[1]
 		t.Run("the commands for "+client.name, func(t *testing.T) {
 			findOrSkip(t, client.needs)
 			awaitOutput(t, client.want, "env", "no_proxy=*", "sh", "-c", command)
-			awaitOutput(t, client.want, "env", "no_proxy=*", "sh", "-c", `cd "$0" && `+readmeCommands[i], d.root)
 		})
 	}
 }
 
-// readClientCommands returns the README's four commands for clients, with the port that node2 has in this test.
-func readClientCommands(t *testing.T, d *demo) []string {
-	t.Helper()
-	readme, err := os.ReadFile("../../../../README.md")
+// checkReadmeClients runs the README's four commands for clients. Each must print the line that is shown below it.
+func checkReadmeClients(t *testing.T, d *demo) {
+	data, err := os.ReadFile("../../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	block := regexp.MustCompile(`(?m)(^    .+\n){4}`).Find(readme)
-	if block == nil {
-		t.Fatal("the README lacks a block of four commands")
+	var addresses []string
+	for i, url := range d.urls {
+		addresses = append(addresses, fmt.Sprint("127.0.0.1:", 61001+i), strings.TrimPrefix(url, "http://"))
 	}
-	address := strings.TrimPrefix(d.urls[1], "http://")
-	return strings.Split(strings.ReplaceAll(string(block), "127.0.0.1:61002", address), "\n")
+	readme := strings.NewReplacer(addresses...).Replace(string(data))
+	examples := regexp.MustCompile(`(?m)^    ((\S+) .+)\n    # (.+)`).FindAllStringSubmatch(readme, -1)
+	if len(examples) != 4 {
+		t.Fatalf("the README has %d commands with their output, want 4", len(examples))
+	}
+	for _, example := range examples {
+		command, program, shown := example[1], example[2], example[3]
+		t.Run("the README's "+filepath.Base(program), func(t *testing.T) {
+			if !strings.HasPrefix(program, "bin/") {
+				findOrSkip(t, program)
+			}
+			want := "(?m)^" + strings.Join(strings.Fields(regexp.QuoteMeta(shown)), " +") + " *$"
+			awaitOutput(t, want, "env", "no_proxy=*", "sh", "-c", `cd "$0" && `+command, d.root)
+		})
+	}
 }
 
-// awaitShop waits until url serves the page of the shop, with the given number of orders, all of them done.
-func awaitShop(t *testing.T, url string, orders int) {
+// orders is the content of the shop's database.
+type orders struct {
+	Loaded int   `json:"loaded"`
+	Done   int   `json:"done"`
+	Open   []int `json:"open"`
+}
+
+func readOrders(t *testing.T, database string) orders {
 	t.Helper()
-	want := fmt.Sprintf(">%d of %[1]d orders are done", orders)
-	wait.UntilNoProblem(t, time.Minute, "the ingress serves "+want, func() string {
-		response, err := http.Get(url)
-		if err != nil {
-			return err.Error()
-		}
-		defer response.Body.Close()
-		page, err := io.ReadAll(response.Body)
-		if err != nil || !strings.Contains(string(page), want) {
-			return fmt.Sprintf("got the status %s, the error %v and the page\n%s", response.Status, err, page)
+	var o orders
+	body, err := request(http.MethodGet, "http://"+database, http.StatusOK)
+	if err := errors.Join(err, json.Unmarshal([]byte(body), &o)); err != nil {
+		t.Fatal(err)
+	}
+	return o
+}
+
+// awaitOrders waits until a new order and all orders before it are done, and until shopURL serves the shop's page.
+func awaitOrders(t *testing.T, shopURL, database string) {
+	t.Helper()
+	next := readOrders(t, database).Loaded + 1
+	wait.Until(t, time.Minute, fmt.Sprint("all orders are done up to number ", next), func() bool {
+		o := readOrders(t, database)
+		return o.Done >= next && !slices.ContainsFunc(o.Open, func(order int) bool { return order <= next })
+	})
+	wait.UntilNoProblem(t, time.Minute, "the ingress serves the shop", func() string {
+		page, err := request(http.MethodGet, shopURL, http.StatusOK)
+		if err != nil || !strings.Contains(page, "orders are done") {
+			return fmt.Sprintf("got the error %v and the page\n%s", err, page)
 		}
 		return ""
 	})
+}
+
+// request returns the body of a response. Another status than the wanted one is an error.
+func request(method, url string, wantStatus int) (string, error) {
+	r, err := http.NewRequest(method, url, nil)
+	if err != nil {
+		return "", err
+	}
+	client := http.Client{Timeout: time.Minute}
+	response, err := client.Do(r)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if response.StatusCode != wantStatus {
+		err = fmt.Errorf("%s %s: got the status %s, want %d", method, url, response.Status, wantStatus)
+	}
+	return string(body), err
 }
 
 // findOrSkip returns the path of a program whose Debian package has the same name.

@@ -24,13 +24,6 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// The database loads firstOrders when it starts, which are fewer than in the demo to keep the test short. The test
-// adds laterOrders just before the failover.
-const (
-	firstOrders = 10
-	laterOrders = 20
-)
-
 // copyExample copies the quickstart to a temporary directory, replaces its ports with free ones, and builds its
 // programs. It returns the directory, the URLs of the nodes, and the address of the database.
 func copyExample(t *testing.T) (root string, urls []string, database string) {
@@ -42,20 +35,21 @@ func copyExample(t *testing.T) (root string, urls []string, database string) {
 			t.Fatal(err)
 		}
 	}
-	used := []string{"61001", "61002", "61003", "61010", "61081", "61082", "61083"}
+	used := []string{"61001", "61002", "61003", "61010", "61081", "61082", "61083", "5000", "48484", "8510"}
 	free := porttest.Free(t, len(used))
 	ports := map[string]string{"61011": porttest.Range(t, 4)} // The spare takes the fourth port.
 	for i, p := range used {
 		ports[p] = free[i]
 	}
-	for _, name := range []string{"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf"} {
+	for _, name := range []string{
+		"node1.conf", "node2.conf", "node3.conf", "apis.conf", "my_movies.conf", "rules.xml", "shop/supvisors.conf",
+	} {
 		data, err := os.ReadFile("../../../../examples/quickstart/" + name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := regexp.MustCompile(`610[018]\d`).ReplaceAllStringFunc(string(data),
+		text := regexp.MustCompile(`610[018]\d|5000|48484|8510`).ReplaceAllStringFunc(string(data),
 			func(p string) string { return ports[p] })
-		text = strings.Replace(text, "-orders 200", fmt.Sprint("-orders ", firstOrders), 1)
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -113,6 +107,8 @@ func startDemo(t *testing.T) *demo {
 func (d *demo) readUntil(t *testing.T, pattern string) []string {
 	t.Helper()
 	re := regexp.MustCompile(pattern)
+	timeout := time.AfterFunc(2*time.Minute, func() { d.cmd.Process.Signal(os.Interrupt) })
+	defer timeout.Stop()
 	for d.out.Scan() {
 		t.Log(d.out.Text())
 		if strings.Contains(d.out.Text(), "warning:") {
@@ -145,7 +141,7 @@ func call(t *testing.T, url, method string, out any, args ...any) error {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	return client.Call(ctx, method, out, args...)
 }
@@ -153,7 +149,7 @@ func call(t *testing.T, url, method string, out any, args ...any) error {
 // allRunning reports whether all programs of the shop are running, none of them on the node given as without.
 func allRunning(t *testing.T, url, without string) bool {
 	var procs []processInfo
-	if err := call(t, url, "supvisors.get_all_process_info", &procs); err != nil {
+	if err := call(t, url, "supvisors.get_process_info", &procs, "shop:*"); err != nil {
 		return false
 	}
 	for _, p := range procs {
@@ -194,23 +190,25 @@ func checkReadme(t *testing.T, d *demo) (identifier string, pid int) {
 // queries them. When node1, the first Master, is killed, another node takes over, the lost programs restart
 // elsewhere, and all orders get done. Ctrl-C leaves no process behind.
 func TestDemo(t *testing.T) {
+	t.Parallel()
 	d := startDemo(t)
+	for _, state := range []string{"SYNCHRONIZATION", "ELECTION", "DISTRIBUTION", "OPERATION"} {
+		if printed := d.readUntil(t, `^  ([A-Z]+) `)[1]; printed != state {
+			t.Fatalf("the demo prints the state %s, want %s", printed, state)
+		}
+	}
 	d.readUntil(t, `three nodes are in OPERATION after`)
 	d.readUntil(t, `Master: node\d \(pid \d+\)`)
 	checkPrintedClients(t, d)
+	checkReadmeClients(t, d)
 	shop := d.readUntil(t, `The shop is at (\S+)`)[1]
 	victim, pid := checkReadme(t, d)
 	survivor := d.urls[2]
 	wait.Until(t, time.Minute, "the shop runs", func() bool { return allRunning(t, survivor, "") })
 
 	t.Run("after the deploy", func(t *testing.T) { checkClients(t, d, survivor) })
-	awaitShop(t, shop, firstOrders)
+	awaitOrders(t, shop, d.database)
 
-	load := exec.Command(filepath.Join(d.root, "bin", "shop"), "load", "-db", d.database, "-orders",
-		strconv.Itoa(laterOrders))
-	if out, err := load.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -219,12 +217,20 @@ func TestDemo(t *testing.T) {
 		return call(t, survivor, "supvisors.get_supvisors_state", &s) == nil && s.Name == "OPERATION" &&
 			s.Master != "" && s.Master != victim && allRunning(t, survivor, victim)
 	})
+	d.readUntil(t, `my_movies:movie_server has moved from node1 to node[23]`)
+	d.readUntil(t, `Master: node2`)
 	t.Run("after the failover", func(t *testing.T) { checkClients(t, d, survivor) })
-	awaitShop(t, shop, firstOrders+laterOrders)
+	awaitOrders(t, shop, d.database)
 
 	if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
+	d.awaitEnd(t)
+}
+
+// awaitEnd checks that the demo ends without an error or a warning, and leaves no process behind.
+func (d *demo) awaitEnd(t *testing.T) {
+	t.Helper()
 	for d.out.Scan() {
 	}
 	if err := d.cmd.Wait(); err != nil && err != io.EOF {
