@@ -97,23 +97,14 @@ func userDir(t *testing.T) string {
 	return dir
 }
 
-// goInstall runs the "go install" command from the installation page without network access. The local clone
-// replaces the public repository, and the module cache provides the dependencies.
+// goInstall runs the "go install" command from the installation page in the clone, without network access.
 func goInstall(t *testing.T, clone, dir string) string {
 	t.Helper()
-	cache, err := goTool(clone, nil, "env", "GOMODCACHE")
-	if err != nil {
-		t.Fatal(err)
-	}
 	bin := filepath.Join(dir, "gobin")
 	install := exec.Command("/bin/sh", "-ec", sectionCommands(t, readPage(t), "go install"))
-	install.Dir = dir
-	install.Env = append(os.Environ(), "GOBIN="+bin, "GOMODCACHE="+filepath.Join(dir, "modules"),
-		"GOFLAGS="+os.Getenv("GOFLAGS")+" -modcacherw -trimpath", "GOWORK=off",
-		"GOPROXY=file://"+strings.TrimSpace(string(cache))+"/cache/download", "GOSUMDB=off",
-		"GOPRIVATE=github.com/supvisors",
-		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf",
-		"GIT_CONFIG_VALUE_0=https://github.com/supvisors/supvisors")
+	install.Dir = clone
+	install.Env = append(os.Environ(), "GOBIN="+bin, "GOPROXY=off",
+		"GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=auto -trimpath")
 	if _, err := runCommand(install); err != nil {
 		t.Fatal(err)
 	}

@@ -47,12 +47,10 @@ class Runner:
             "CGO_ENABLED": "0",
             "GOPROXY": f"file://{modules}/cache/download",
             "GOSUMDB": "off",
-            "GOPRIVATE": "github.com/supvisors",
+            "TMPDIR": FOLDER,
         }
         # Git takes safe.directory only from a file, and the checkout may belong to another user.
-        Path(FOLDER, ".gitconfig").write_text(
-            f'[safe]\ndirectory=*\n[url "file://{DOCS.parent}"]\ninsteadOf=https://github.com/supvisors/supvisors\n'
-        )
+        Path(FOLDER, ".gitconfig").write_text("[safe]\ndirectory=*\n")
 
     def run_job(self) -> Result:
         """Returns the result of the first step that fails, or else of the last."""
@@ -85,6 +83,7 @@ def main() -> None:
     created = server.must(shlex.join(shlex.split(page.block_after("## Give the pipeline a login"))[1:]))
     settings = {
         "secrets.SUPVISORS_LOGIN": re.findall(r"svc_\S+", created)[0],
+        "secrets.SUPVISORS_REPOSITORY": f"file://{DOCS.parent}",
         "vars.SUPVISORS_COMMIT": output_of("git", "-c", "safe.directory=*", "rev-parse", "HEAD"),
     }
     runner = Runner(page.block_after("## GitHub Actions"), settings)

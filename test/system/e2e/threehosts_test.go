@@ -206,6 +206,33 @@ func TestThreeHosts(t *testing.T) {
 	}
 }
 
+// TestReadmePrograms forms a cluster as the README says. The comment after each command names its hosts.
+func TestReadmePrograms(t *testing.T) {
+	t.Parallel()
+	needRoot(t, "unshare", "nsenter", "ip")
+	_, text := splitPage(t, "../README.md", "\n## Run your programs on three hosts\n")
+	found := regexp.MustCompile("```ini\n([^`]+)```\n\n((?:    sudo .+\n)+)").FindStringSubmatch(text)
+	if found == nil {
+		t.Fatal("the README lacks a program with commands after it")
+	}
+	machines := newTutorialMachines(t)
+	for _, name := range tutorialHosts {
+		machines[name].installPackage()
+	}
+	machines["host1"].sh("mkdir programs")
+	machines["host1"].Write("programs/worker.conf", found[1])
+	var output string
+	for line := range strings.Lines(found[2]) {
+		command, comment, _ := strings.Cut(line, "#")
+		token := regexp.MustCompile(`svj_\S+`).FindString(output)
+		command = strings.NewReplacer("sudo ", "", "svj_…", token, "apply", "apply --soak 1").Replace(command)
+		for _, name := range regexp.MustCompile(`host\d`).FindAllString(comment, -1) {
+			output = machines[name].sh("%s", command)
+		}
+	}
+	machines["host3"].await("supervisorctl sstatus | grep -c 'worker.*RUNNING' | grep -x 2")
+}
+
 // TestReadmeApp deploys the README's app file to the server of the first tutorial, and rolls it back.
 func TestReadmeApp(t *testing.T) {
 	t.Parallel()

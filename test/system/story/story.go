@@ -80,8 +80,8 @@ const endDemo = `make() {
 }
 `
 
-// OpenClone prepares to run the repository's README as a new user would, including the installation. Commands
-// that clone from GitHub get a copy of the current working tree instead.
+// OpenClone prepares to run the repository's README as a new user would, in a fresh clone of the current
+// working tree.
 func OpenClone(t *testing.T) *Story {
 	t.Helper()
 	text, err := os.ReadFile("../../../README.md")
@@ -91,13 +91,13 @@ func OpenClone(t *testing.T) *Story {
 	s := prepare(t, ".", map[string]string{"README.md": string(text)}, "README.md")
 	upstream := filepath.Join(t.TempDir(), "upstream")
 	publish := exec.Command("/bin/sh", "-ec", `git init -q "$0"; export GIT_DIR="$0/.git" GIT_WORK_TREE="$PWD"
-git -c core.compression=0 add -A; git -c user.name=test -c user.email=test@localhost commit -q -m test`, upstream)
+git -c core.compression=0 add -A; git -c user.name=test -c user.email=test@localhost commit -q -m test
+unset GIT_DIR GIT_WORK_TREE; git clone -q "$0" "$1"`, upstream, s.Path("clone"))
 	publish.Dir = "../../.."
 	if out, err := publish.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	s.shellPrelude = "export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url." + upstream +
-		".insteadOf GIT_CONFIG_VALUE_0=https://github.com/supvisors/supvisors\nunset MAKEFLAGS\n" + endDemo
+	s.shellPrelude = "cd clone\nunset MAKEFLAGS\n" + endDemo
 	return s
 }
 
