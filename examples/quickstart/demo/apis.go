@@ -15,11 +15,11 @@ type apiURLs struct{ gateway, device, agent string }
 // apiAddress extracts the addresses from apis.conf, which has them in the order of the fields of apiURLs.
 var apiAddress = regexp.MustCompile(`(?m)^port=(\S+)$`)
 
-// configureAPIs copies apis.conf to the folder run, where node2 reads it. Other programs often use the same ports,
+// configureAPIs copies etc/apis.conf to the folder run, where node2 reads it. Other programs often use the same ports,
 // above all 5000, so the copy has a free port in place of each busy one.
 func configureAPIs(dir string) (apiURLs, error) {
 	const name = "apis.conf"
-	data, err := os.ReadFile(filepath.Join(dir, name))
+	data, err := os.ReadFile(filepath.Join(dir, "etc", name))
 	if err != nil {
 		return apiURLs{}, err
 	}

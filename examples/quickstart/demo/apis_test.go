@@ -16,8 +16,8 @@ func TestBusyPortIsReplaced(t *testing.T) {
 	}
 	defer other.Close()
 	dir, busy := t.TempDir(), "port="+other.Addr().String()+"\n"
-	err = errors.Join(os.Mkdir(filepath.Join(dir, "run"), 0o755),
-		os.WriteFile(filepath.Join(dir, "apis.conf"), []byte(strings.Repeat(busy, 3)), 0o644))
+	err = errors.Join(os.Mkdir(filepath.Join(dir, "run"), 0o755), os.Mkdir(filepath.Join(dir, "etc"), 0o755),
+		os.WriteFile(filepath.Join(dir, "etc", "apis.conf"), []byte(strings.Repeat(busy, 3)), 0o644))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -87,9 +87,10 @@ func TestGuidesWithDemo(t *testing.T) {
 	buildtest.Programs(t, binaries, "supvisors", "supervisorctl", "examples/shop", "examples/quickstart/demo",
 		"examples/clients/goclient")
 	laptop := newMachine(t, "laptop", binaries)
-	laptop.sh("mkdir -p examples/quickstart/shop examples/quickstart/run")
+	laptop.sh("mkdir -p examples/quickstart/etc examples/quickstart/shop examples/quickstart/run")
 	for _, name := range []string{
-		"node1.conf", "node2.conf", "node3.conf", "apis.conf", "my_movies.conf", "rules.xml", "shop/supvisors.conf",
+		"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf",
+		"etc/apis.conf", "etc/my_movies.conf", "etc/rules.xml",
 	} {
 		text, err := os.ReadFile("../../../examples/quickstart/" + name)
 		if err != nil {

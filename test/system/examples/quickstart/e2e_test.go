@@ -30,7 +30,7 @@ func copyExample(t *testing.T) (root string, urls []string, database string) {
 	t.Helper()
 	root = t.TempDir()
 	dir := filepath.Join(root, "examples", "quickstart")
-	for _, name := range []string{"run", "shop"} {
+	for _, name := range []string{"etc", "run", "shop"} {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +42,8 @@ func copyExample(t *testing.T) (root string, urls []string, database string) {
 		ports[p] = free[i]
 	}
 	for _, name := range []string{
-		"node1.conf", "node2.conf", "node3.conf", "apis.conf", "my_movies.conf", "rules.xml", "shop/supvisors.conf",
+		"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf",
+		"etc/apis.conf", "etc/my_movies.conf", "etc/rules.xml",
 	} {
 		data, err := os.ReadFile("../../../../examples/quickstart/" + name)
 		if err != nil {

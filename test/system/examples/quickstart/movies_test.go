@@ -77,7 +77,7 @@ func checkFlaskExamples(t *testing.T, gateway string) {
 // checkHostIsProtected checks that the device API refuses each action on the host.
 func checkHostIsProtected(t *testing.T, device string) {
 	// With such an option, a request that is admitted by mistake would act on the machine of this test.
-	text, err := os.ReadFile("../../../../examples/quickstart/apis.conf")
+	text, err := os.ReadFile("../../../../examples/quickstart/etc/apis.conf")
 	if err != nil || regexp.MustCompile(`(?m)^(allow|\w+_command|proxy_file)\b`).Match(text) {
 		t.Fatalf("apis.conf must not configure actions on the host (error: %v)", err)
 	}
