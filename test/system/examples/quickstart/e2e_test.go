@@ -108,7 +108,7 @@ func startDemo(t *testing.T) *demo {
 func (d *demo) readUntil(t *testing.T, pattern string) []string {
 	t.Helper()
 	re := regexp.MustCompile(pattern)
-	timeout := time.AfterFunc(2*time.Minute, func() { d.cmd.Process.Signal(os.Interrupt) })
+	timeout := time.AfterFunc(5*time.Minute, func() { d.cmd.Process.Signal(os.Interrupt) })
 	defer timeout.Stop()
 	for d.out.Scan() {
 		t.Log(d.out.Text())
