@@ -18,6 +18,9 @@ const (
 	// restartGrace is how long a process or its dependency may be STOPPED before a Trial concludes that no start
 	// follows. Clients restart a process with two requests.
 	restartGrace = 3 * time.Second
+	// unknownGrace is how long a replica may wait for a program that no node has. In a first deploy, all nodes load the
+	// version at once, and the only node with that program may be the slowest.
+	unknownGrace = time.Minute
 )
 
 // criteria defines which outcomes a Trial counts as a failure of one process.
@@ -185,6 +188,9 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 		w.startCheck(ctx)
 	case info.State == process.Stopped && now.process.isLeaving.Load():
 		w.enter(phaseRemoved)
+	case w.awaitsUnknownProgram():
+		w.enter(phaseStarting)
+		w.timeout = time.After(unknownGrace)
 	case isIdle(info):
 		w.enter(phaseStarting)
 		w.timeout = time.After(restartGrace)
@@ -198,6 +204,12 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 // isIdle reports whether a process stays as it is until a request starts it or its dependency.
 func isIdle(info process.Info) bool {
 	return info.State == process.Stopped && !info.Again || info.Culprit != ""
+}
+
+// awaitsUnknownProgram reports whether the process is a replica whose start is blocked by an unknown dependency.
+func (w *watcher) awaitsUnknownProgram() bool {
+	m, isBlocked := w.last.process, w.last.info.Culprit != ""
+	return m.isReplica() && isBlocked && w.trial.s.missingDependencies(m, false).HasUnknown
 }
 
 func (w *watcher) handleTimeout() (over bool) {

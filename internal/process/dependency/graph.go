@@ -150,6 +150,8 @@ type Missing struct {
 	BlockedBy string
 	// HasEnded is true if one of the missing processes has ended by itself, and not because it was stopped.
 	HasEnded bool
+	// HasUnknown is true if one of the dependencies matches no known process.
+	HasUnknown bool
 }
 
 // String returns a comma-separated list such as "db (BACKOFF), cache (STOPPED)".
@@ -178,6 +180,7 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 
 // AddUnknown adds a dependency that matches no known process.
 func (m *Missing) AddUnknown(need process.Dependency) {
+	m.HasUnknown = true
 	m.add(need.Name, need.String()+" (unknown)", need.Name)
 }
 
