@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // Binary describes the executable that the daemon is running, and the daemon's in-place upgrades.
@@ -144,6 +145,7 @@ type operations struct {
 	members        Members
 	owners         Owners
 	catchUp        func() string
+	rulesProblems  func() *[]rules.Problem // rulesProblems may be nil.
 	// clusterOptions is the configuration of the cluster.
 	clusterOptions cluster.Config
 	// table is the method table that contains these methods. It is used to call a method on the local node.
@@ -190,6 +192,7 @@ func newOperations(deps Deps) *operations {
 		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
+		rulesProblems:   deps.RulesProblems,
 
 		configReviewSlot: make(chan struct{}, 1),
 	}

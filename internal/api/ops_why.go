@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -117,6 +118,7 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, view.ProgramsOf(name)...)...)
 	} else if program != nil {
 		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, program)...)
+		e.add(whyDetail, describeSharedPort(program, e.problems)...)
 	}
 	if (isApp || program != nil) && e.state != process.Running.String() {
 		o.addClusterWait(&e)
@@ -136,8 +138,27 @@ func (o *operations) describeLocally(ctx context.Context, ns process.Namespec) (
 	e = explanation{name: ns.String(), causes: o.findCauses(ctx, ns.String())}
 	summary := o.explainProcess(ctx, ns)
 	e.setState(summary.State, summary.Lines()...)
+	e.add(whyDetail, o.describeInheritedDirectory(ns)...)
 	e.notes = o.reviewConfig(ctx, ns.String())
 	return e, summary.State != ""
+}
+
+// describeInheritedDirectory names the working directory of a plain program that crashes at its start and has no option
+// directory. Its relative paths may be the cause.
+func (o *operations) describeInheritedDirectory(ns process.Namespec) []string {
+	p, err := o.sup.Process(ns)
+	if err != nil || p.Spec.Replica != nil || p.Spec.Directory != "" {
+		return nil
+	}
+	failsToStart := p.Info.State == process.Fatal || p.Info.State == process.Backoff
+	if !failsToStart || o.lastCrash(&p.Info) == nil {
+		return nil
+	}
+	directory, err := os.Getwd()
+	if err != nil {
+		return nil
+	}
+	return []string{"its working directory is " + directory + ", because it has no option directory"}
 }
 
 // explainEverywhere explains a process of this daemon, which is the only node.
@@ -181,10 +202,17 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		notes[response.Node] = other.Notes
 		history.FillLegacyEvents(other.Causes)
 		e.causes = append(e.causes, other.Causes...)
-		if other.State == process.Running.String() {
+		isRunning := other.State == process.Running.String()
+		if isRunning {
 			running = append(running, response.Node)
 		}
-		if at := newestChange(other.Causes); at > latest || e.state == "" {
+		at := newestChange(other.Causes)
+		isPreferred := at > latest || e.state == ""
+		// The running copy of a managed process determines its state, even if another copy has changed later.
+		if isManagedProcess(view, clusterProcess) && isRunning != (e.state == process.Running.String()) {
+			isPreferred = isRunning
+		}
+		if isPreferred {
 			latest = at
 			e.setState(other.State, other.SummaryLines()...)
 		}
@@ -197,6 +225,7 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		loss := o.findLoss(ctx, absent.node, responders)
 		e.causes = append(e.causes, loss...)
 		e.setState(clusterProcess.Shown.String(), absent.headline(clusterProcess, loss, now))
+		e.add(whyDetail, absent.explainStay(view, clusterProcess)...)
 	}
 	if clusterProcess != nil && clusterProcess.Explanation() != "" {
 		state := clusterProcess.Shown.String()
@@ -214,6 +243,7 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		slices.Sort(running)
 		e.add(whyDetail, "it is RUNNING on "+strings.Join(running, ", "))
 	}
+	e.add(whyDetail, describeAwaitedExit(view, clusterProcess)...)
 	e.add(whyDetail, describeLease(o.owners, ns)...)
 	e.add(whyDetail, o.explainStoppedSchedule(ns)...)
 	slices.SortStableFunc(e.causes, func(a, b history.Record) int { return cmp.Compare(b.Time, a.Time) })

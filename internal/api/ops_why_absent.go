@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // An absentCopy is the copy of a process on a node that did not respond to ops.why. Its last known state comes
@@ -74,6 +75,21 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 		return text + " does not respond, so this is the last known state"
 	}
 	return text + " " + c.node.DownReason.String()
+}
+
+// explainStay returns the lines for a process that was lost with its node, and whose strategy does not move it.
+func (c *absentCopy) explainStay(view *cluster.View, p *cluster.ProcessView) []string {
+	isLost := c.at.Info.SpawnErrKind == process.SpawnErrNodeLost
+	isService := isManagedProcess(view, p) && !p.Rules.WaitExit && !p.RunsOnSchedule()
+	stays := p.Rules.RunningFailure == rules.RunningFailureContinue && p.Rules.Partition != rules.Quorum
+	if !isLost || !isService || !stays || !p.Desired {
+		return nil
+	}
+	node := nameNode(view, c.node.Identifier)
+	return []string{
+		"it does not move, because its running_failure_strategy is CONTINUE; RESTART_PROCESS would move it",
+		"it starts again when " + node + " returns, and it may still run there if only the daemon has died",
+	}
 }
 
 // findLoss returns the history record of the current outage of a node, or an empty list. The node that was the

@@ -27,7 +27,7 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 	}
 	view, options := o.view(), &o.clusterOptions
 	p, hasRules := view.Process(local.Info.Namespec()), o.hasRulesFiles()
-	isManaged := p != nil && view.Application(p.Namespec.Group).Rules.Managed
+	isManaged := isManagedProcess(view, p)
 	switch {
 	case local.Info.Disabled:
 		return idleReason{clause: "it is disabled", advice: "supervisorctl enable " + local.Spec.Program + " lets it start"}
@@ -43,10 +43,27 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 		return explainClusterWait(view, options)
 	}
 	reason := idleReason{clause: "no user has started it, and it has autostart=false"}
-	if hasRules && !isManaged {
-		reason.advice = "the cluster does not start it, because no rule matches the application " + local.Spec.Group
+	if !isManaged && (hasRules || len(view.Instances) > 1) {
+		reason.advice = "the cluster does not start it, because " + o.explainUnmanaged(local.Spec.Group)
 	}
 	return reason
+}
+
+// isManagedProcess reports whether the rules decide where a process runs. p may be nil.
+func isManagedProcess(view *cluster.View, p *cluster.ProcessView) bool {
+	return p != nil && !p.IsReplica && view.Application(p.Namespec.Group).Rules.Managed
+}
+
+// explainUnmanaged returns why an application has no rules.
+func (o *operations) explainUnmanaged(application string) string {
+	isError := func(p rules.Problem) bool { return !p.Warning }
+	switch {
+	case !o.hasRulesFiles():
+		return "no rules are loaded; the option rules_files in [rpcinterface:supvisors] names their files"
+	case o.rulesProblems != nil && slices.ContainsFunc(*o.rulesProblems(), isError):
+		return "the rules could not be loaded; supervisorctl doctor shows the file and the mistake"
+	}
+	return "no rule matches the application " + application
 }
 
 func (o *operations) hasRulesFiles() bool {
@@ -164,6 +181,14 @@ func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
 		}
 	}
 	return idleReason{clause: "it has finished earlier, so the cluster does not start it again"}
+}
+
+// describeAwaitedExit returns a line for a running process whose exit a start sequence awaits. p may be nil.
+func describeAwaitedExit(view *cluster.View, p *cluster.ProcessView) []string {
+	if !isManagedProcess(view, p) || p.State != process.Running || !p.Rules.WaitExit || !p.FollowsSequence() {
+		return nil
+	}
+	return []string{"the start sequence waits for its exit; if it never exits, remove wait_exit from its rules"}
 }
 
 // describeNodeRule returns a line with the rule that limits the nodes of a process which no node can take.

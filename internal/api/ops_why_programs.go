@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -90,4 +93,15 @@ func summarizeReplicas(p *cluster.ProgramView, replicas []cluster.ReplicaView) (
 		}
 	}
 	return state, lines
+}
+
+// describeSharedPort returns a line for replicas without the option port that fail because something is in use.
+func describeSharedPort(p *cluster.ProgramView, problems []doctor.Problem) []string {
+	hasPort := p.Options.Port != 0 || p.Options.HasAutoPort
+	mayShareNode := len(p.Replicas) > 1 && !p.Options.IsOnAllNodes && p.Options.MaxPerNode != 1
+	showsConflict := func(problem doctor.Problem) bool { return crash.ShowsConflict(problem.Evidence) }
+	if hasPort || !mayShareNode || !slices.ContainsFunc(problems, showsConflict) {
+		return nil
+	}
+	return []string{"the replicas on a node share any fixed port; set the option port, and write %(port)d in the command"}
 }

@@ -106,6 +106,15 @@ func (c *control) connectionHint(err error) string {
 	return "The daemon's host does not respond. Check the firewall, and " + checkPort
 }
 
+// addressOriginHint says where the address comes from if the user has named neither a server nor a file.
+func (c *control) addressOriginHint() string {
+	if c.configPath == "" {
+		return "This is the default address, because no configuration file was found. Name the daemon's file with -c FILE."
+	}
+	return "The address comes from " + c.configPath + ". If the daemon runs, check serverurl in that file, " +
+		"or name the daemon's file with -c FILE."
+}
+
 // isForeignServer reports whether a request has failed as it does on the port of another service.
 func isForeignServer(err error) bool {
 	status, ok := errors.AsType[*rpc.StatusError](err)

@@ -150,9 +150,10 @@ func (c *control) adviseOnUndefinedName(ctx context.Context, name string) {
 	}
 }
 
-// adviseOnEmptyLog points to the other stream if tail has shown an empty screen.
+// adviseOnEmptyLog points to the other stream and to buffering if tail has shown an empty screen.
 func (c *control) adviseOnEmptyLog(name, channel string) {
 	if c.emptyLogs > 0 && channel == "stdout" {
 		c.adviseOnScreen("%s has no output on stdout. To see its errors, write: tail %[1]s stderr", name)
+		c.adviseOnScreen("The program may also buffer its output. For Python, write python3 -u in its command.")
 	}
 }

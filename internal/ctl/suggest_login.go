@@ -23,6 +23,9 @@ func (c *control) suggestLogin(cmd *command, err error) {
 		c.suggest(cmd, "./"+c.configPath+" has chosen this daemon. For your login, write: supervisorctl --context "+other)
 	case isUnreachable && c.target.isDefault && c.cluster() == nil:
 		c.suggest(cmd, "Start the daemon of this machine, or log in to a server with: supervisorctl login")
+		if isTerminal(c.errOut) {
+			c.advisef("%s", c.addressOriginHint())
+		}
 	case isTerminal(c.errOut) && c.exitStatus != exitSuccess:
 		if hint := c.connectionHint(cmp.Or(err, c.advice.printedErr)); hint != "" {
 			c.advisef("%s", hint)

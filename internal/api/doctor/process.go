@@ -182,7 +182,7 @@ func stateProblems(
 			Name:     name,
 			Check:    Fatal,
 			Problem:  problem,
-			Hint:     "supervisorctl why " + name + " tells more",
+			Hint:     fmt.Sprintf("%s tells more; %s %s tries again", WhyCommand(name), chooseStartCommand(app, p), name),
 		})
 		last = nil
 	}

@@ -19,8 +19,8 @@ func splitClauses(text string) []string {
 // headline. If no such clause follows the first part, subject is the whole text.
 func cutCause(text, headline string) (subject, rest string, isRepeat bool) {
 	subject, rest, _ = strings.Cut(text, ": ")
-	if _, cause, ok := strings.Cut(headline, ": "); ok && rest == "" && strings.HasSuffix(text, cause) {
-		return splitClauses(text)[0], "", true
+	if _, cause, ok := strings.Cut(headline, ": "); ok && strings.HasSuffix(text, ", but "+cause) {
+		return strings.TrimSuffix(text, cause) + "it does not", "", true
 	}
 	for _, clause := range splitClauses(headline)[1:] {
 		after, ok := strings.CutPrefix(rest, clause)
@@ -34,18 +34,41 @@ func cutCause(text, headline string) (subject, rest string, isRepeat bool) {
 	return subject, rest, true
 }
 
+// joinCause joins the parts that cutCause has left. If only a remark in parentheses is left, it becomes a clause.
+func joinCause(subject, rest string) string {
+	switch {
+	case rest == "":
+		return subject
+	case strings.HasPrefix(rest, "(the last of "):
+		return subject + ": this was " + strings.Trim(rest, "()")
+	case strings.HasPrefix(rest, "("):
+		return subject + " " + rest
+	}
+	return subject + ": " + rest
+}
+
+// shortenRecord removes the headline's cause from the text of a record. It keeps the clauses that the summary lacks.
+func shortenRecord(text string, summary []string) string {
+	subject, rest, _ := cutCause(text, summary[0])
+	shown := strings.Join(summary, "\n")
+	clauses := slices.DeleteFunc(strings.Split(rest, ", "), func(clause string) bool {
+		return strings.Contains(shown, strings.TrimPrefix(clause, "last output: "))
+	})
+	return joinCause(subject, strings.Join(clauses, ", "))
+}
+
 // shortenProblem avoids repeating the headline's cause. It removes that cause from the problem's text and from the
 // evidence about the named process.
 func shortenProblem(p ops.Problem, name, headline string) ops.Problem {
 	subject, rest, _ := cutCause(p.Problem, headline)
-	p.Problem = strings.TrimSuffix(subject+": "+rest, ": ")
+	p.Problem = joinCause(subject, rest)
 	var evidence []string
 	for _, line := range p.Evidence {
 		switch subject, rest, isRepeat := cutCause(line, headline); {
 		case !isRepeat || !strings.HasPrefix(subject, name):
 			evidence = append(evidence, line)
 		case rest != "":
-			evidence = append(evidence, subject+": "+rest)
+			evidence = append(evidence, joinCause(subject, rest))
 		}
 	}
 	p.Evidence = evidence
@@ -73,9 +96,10 @@ func withoutRepeats(e Explanation) Explanation {
 		})
 		problems = append(problems, p)
 	}
-	e.Summary, e.Problems, e.Causes = append([]string{headline}, details...), problems, slices.Clone(e.Causes)
+	e.Causes = slices.Clone(e.Causes)
 	for i, r := range e.Causes {
-		e.Causes[i].Text, _, _ = cutCause(r.Text, headline)
+		e.Causes[i].Text = shortenRecord(r.Text, e.Summary)
 	}
+	e.Summary, e.Problems = append([]string{headline}, details...), problems
 	return e
 }

@@ -93,8 +93,10 @@ func (p Page) lastChange(e Explanation, isDeployed bool) {
 	if at, err := time.Parse(time.RFC3339Nano, e.Causes[i].Time); err == nil {
 		label += " (" + p.age(at.Unix()) + ")"
 	}
-	text := e.Causes[i].Text
-	if r := e.Causes[i]; r.isLocalChange() && r.Node != "" {
+	r, text := e.Causes[i], e.Causes[i].Text
+	isOfOtherCopy := func(other Record) bool { return other.Kind == "process" && other.Node != r.Node }
+	isOfOneCopy := r.Kind == "process" && slices.ContainsFunc(e.Causes, isOfOtherCopy)
+	if (r.isLocalChange() || isOfOneCopy) && r.Node != "" {
 		text = "on " + r.Node + ", " + text
 	}
 	p.Paragraphs(label + ": " + text)

@@ -27,7 +27,7 @@ func (m *Part) ownChecks() []check {
 		{cost: cheap, find: func(context.Context) []doctor.Problem {
 			return doctor.StalledListeners(m.deps.Supervisor.StalledListeners())
 		}},
-		{cost: costly, find: m.configurationProblems},
+		{cost: costly, find: m.configurationProblems, loadedRules: m.topology.loadedRules},
 		{cost: costly, find: m.runtimeProblems},
 		{cost: rare, find: m.deps.SearchDisks},
 		{cost: intrusive, find: func(ctx context.Context) []doctor.Problem { return m.probeReceivers(ctx) }},

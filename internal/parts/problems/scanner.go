@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/rules"
 )
 
 const (
@@ -63,6 +64,16 @@ const (
 type check struct {
 	cost cost
 	find func(context.Context) []doctor.Problem
+	// loadedRules is set if new rules outdate the result. Only the node that a user asks records a reread in its history.
+	loadedRules func() *rules.Set
+}
+
+// currentRules returns the rules on which the check depends, or nil.
+func (c check) currentRules() *rules.Set {
+	if c.loadedRules == nil {
+		return nil
+	}
+	return c.loadedRules()
 }
 
 // findings is the result of one run of a check.
@@ -70,6 +81,8 @@ type findings struct {
 	problems []doctor.Problem
 	// lastRecord is the ID of the last record of the history before the run.
 	lastRecord int
+	// rules is the result of currentRules before the run.
+	rules *rules.Set
 }
 
 // A scanner runs the node's own checks.
@@ -86,8 +99,9 @@ func newScanner(ctx context.Context, log *history.Log, checks []check) *scanner 
 	s := &scanner{history: log, checks: checks, flights: make([]flight[findings], len(checks))}
 	for i, c := range checks {
 		s.flights[i].run = func() findings {
-			lastRecord := log.Last()
-			return findings{problems: survivePanic(func() []doctor.Problem { return c.find(ctx) }), lastRecord: lastRecord}
+			result := findings{lastRecord: log.Last(), rules: c.currentRules()}
+			result.problems = survivePanic(func() []doctor.Problem { return c.find(ctx) })
+			return result
 		}
 	}
 	return s
@@ -142,7 +156,8 @@ func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.
 		// A search that takes a while does not make the health of the programs unknown.
 		return nil, isCurrent || d != thorough
 	}
-	if isCurrent && result.lastRecord < lastRecord {
+	isOutdated := result.lastRecord < lastRecord || result.rules != s.checks[i].currentRules()
+	if isCurrent && isOutdated {
 		result, isCurrent = s.flights[i].get(ctx, ageAfterEvent, d.checkTimeout())
 	}
 	return result.problems, isCurrent

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // topology has the checks that differ between a cluster and a standalone daemon. Its implementations are clustered
@@ -22,6 +23,8 @@ type topology interface {
 	rulesProblems() []doctor.Problem
 	// ineffectiveRules reports the valid rules that cannot start or place what they name.
 	ineffectiveRules(cfg *config.Config) []doctor.Problem
+	// loadedRules returns the rules in force, or nil. Each reread replaces the set.
+	loadedRules() *rules.Set
 }
 
 func newTopology(deps Deps) topology {
@@ -76,6 +79,8 @@ func (c clustered) ineffectiveRules(cfg *config.Config) []doctor.Problem {
 	return doctor.IneffectiveRules(cfg, c.node.Rules.Set(), c.node.View())
 }
 
+func (c clustered) loadedRules() *rules.Set { return c.node.Rules.Set() }
+
 // standalone is the topology of a daemon without a cluster. It has no peers and no rules.
 type standalone struct{}
 
@@ -93,3 +98,5 @@ func (standalone) processProblems(local []supervisor.Counted, now time.Time) (fo
 func (standalone) rulesProblems() []doctor.Problem { return nil }
 
 func (standalone) ineffectiveRules(*config.Config) []doctor.Problem { return nil }
+
+func (standalone) loadedRules() *rules.Set { return nil }

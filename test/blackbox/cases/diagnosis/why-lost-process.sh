@@ -20,4 +20,5 @@ headline() { at 2 why app | head -n 1; }
 soon eval 'headline | grep -q "is FATAL.*n3"' || timed_out "its node is lost, and why says: $(headline)"
 soon eval 'at 2 why app | tail -n +2 | grep -q "n3 is lost"' || timed_out "the loss is not among the causes"
 soon eval 'at 2 doctor | grep -q "(lost)"' || timed_out "doctor says: $(at 2 doctor)"
+((CONTROL)) || ends_with 0 'running_failure_strategy is CONTINUE.*when n3 returns.*may still run' at 2 why app
 right "$(headline)"

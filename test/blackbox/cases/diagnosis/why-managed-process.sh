@@ -27,6 +27,7 @@ expect 'waiting for n2' terminal status
 expect 'supervisorctl why shop:web' terminal start shop:web
 start 2
 expect 'STOPPED: the start sequence waits for shop:step to exit' at 1 why shop:web
+expect 'waits for its exit.*remove wait_exit' at 1 why shop:step
 echo >"$d/gate"
 expect 'it is RUNNING on n2' at 1 why shop:web
 expect 'the cluster runs it on n2' at 1 why shop:web --nodes n1

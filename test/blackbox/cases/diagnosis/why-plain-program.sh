@@ -34,12 +34,12 @@ says_once() {
 	done
 }
 says_once shell "can't find command"
-says_once crash 'no database' 'exit status 3' 'Exited too quickly'
+says_once crash 'no database' 'exit status 3' 'Exited too quickly' 'its working directory is /'
 ends_with 0 'program:shell. command: .*/bin/sh -c' ctl why shell
 ends_with 0 'command: the message may quote' "$SUPERVISORCTL" -s http://127.0.0.1:28835 -u guest -p second why shell
 ends_with 0 'autorestrat: .*autorestart' ctl why web
 ends_with 0 'supervisorctl why crash' ctl_on_terminal start crash
-ends_with 0 'tail crash stderr' ctl_on_terminal tail crash
+ends_with 0 'tail crash stderr.*python3 -u' ctl_on_terminal tail crash
 ends_with 7 '^crash: ERROR .spawn error.$' ctl start crash
 
 printf 'stopwaitsecs=3\n[program:new]\ncommand=sleep 1000\nstartsec=0\n' >>"$d/s.conf"

@@ -23,4 +23,8 @@ done
 kill "$pid"
 wait "$pid"
 advises 'Start the daemon, or .*port=' -s http://$address status
+cd "$d" || exit
+cp s.conf supervisord.conf
+advises 'comes from .*supervisord.conf.* -c FILE' status
+advises 'comes from .*supervisord.conf.* -c FILE' doctor
 right "each mistake leads to its next step"
