@@ -8,7 +8,7 @@ include test/common.mk
 build:
 	@$(GO) list -m >/dev/null || { echo 'This needs Go 1.26. Get it from https://go.dev/dl, or let Go 1.21 or later fetch it: export GOTOOLCHAIN=auto'; exit 1; }
 	@[ -d bin ] || echo 'The first build takes a few minutes.'
-	$(GO) build -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
+	$(GO) build -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo ./examples/clients/goclient
 	@$(GO) build -o bin/cache/ ./test/blackbox/wire
 
 # Deploys an app to three nodes that run in the foreground.
