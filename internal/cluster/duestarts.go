@@ -112,7 +112,7 @@ func (c *Core) startDueProcesses() {
 func (c *Core) planDueStarts(app *application) {
 	due := matching(app.procs, (*proc).isDue)
 	hasWork := len(due) > 0 || c.hasInterruptedSequence(app)
-	if !hasWork || c.isBeingChanged(app) {
+	if !hasWork || c.isBeingChanged(app) || c.yieldsToRestart(app) {
 		return
 	}
 	defer clearDue(due)
@@ -163,6 +163,20 @@ func (c *Core) isBeingChanged(app *application) bool {
 	isRollingOut := func(p *proc) bool { return c.rollingOut.has(p.ns) }
 	return c.hasJob(app) || c.hasJobOnPeer(app) || slices.ContainsFunc(c.runningNodes(), isUpdating) ||
 		slices.ContainsFunc(app.procs, isRollingOut) || c.awaitsStrategy(app)
+}
+
+// yieldsToRestart reports whether the automatic starts of an application wait, because a failure strategy is restarting
+// an application that comes earlier in the start order. That restart begins with a stop, so these starts would overtake
+// it, and could use up the capacity that it needs.
+func (c *Core) yieldsToRestart(app *application) bool {
+	hasLoad := func(p *proc) bool { return p.rules.ExpectedLoad > 0 }
+	if len(c.lost)+len(c.failures.open) == 0 || !slices.ContainsFunc(app.procs, hasLoad) {
+		return false
+	}
+	return slices.ContainsFunc(c.apps, func(other *application) bool {
+		isEarlier := startPosition(other.rules.StartSequence) < startPosition(app.rules.StartSequence)
+		return isEarlier && (c.awaitsStrategy(other) || c.failures.restartsWhole(other))
+	})
 }
 
 // awaitsStrategy reports whether the Master has yet to stop or restart an application because of a failed process.

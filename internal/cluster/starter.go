@@ -14,14 +14,15 @@ import (
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
 		hasJob := c.hasJob(app) || c.hasJobOnPeer(app)
-		if !hasJob && c.needsDistribution(app) && !c.isLeftToStrategy(app) {
+		needsSequence := !hasJob && c.needsDistribution(app) && !c.isLeftToStrategy(app)
+		if needsSequence && !c.yieldsToRestart(app) {
 			cause := Cause{Kind: BySequence}
 			procs := slices.DeleteFunc(c.processesToStart(app, cause), c.isFailedOptionalStep)
 			c.planStartOf(app, procs, app.rules.StartingStrategy, cause)
 			clearDue(app.sequencedProcs())
 			continue
 		}
-		if c.hasInterruptedSequence(app) {
+		if needsSequence || c.hasInterruptedSequence(app) {
 			for _, p := range app.procs {
 				c.markDue(p)
 			}
