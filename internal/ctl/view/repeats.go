@@ -19,8 +19,11 @@ func splitClauses(text string) []string {
 // headline. If no such clause follows the first part, subject is the whole text.
 func cutCause(text, headline string) (subject, rest string, isRepeat bool) {
 	subject, rest, _ = strings.Cut(text, ": ")
-	if _, cause, ok := strings.Cut(headline, ": "); ok && strings.HasSuffix(text, ", but "+cause) {
-		return strings.TrimSuffix(text, cause) + "it does not", "", true
+	// A sentence that ends with the cause keeps its first clause.
+	if _, cause, ok := strings.Cut(headline, ": "); ok && rest != cause && strings.HasSuffix(text, " "+cause) {
+		if first, _, hasMore := strings.Cut(subject, ", "); hasMore {
+			return first + "; the cause is above", "", true
+		}
 	}
 	for _, clause := range splitClauses(headline)[1:] {
 		after, ok := strings.CutPrefix(rest, clause)
@@ -34,15 +37,13 @@ func cutCause(text, headline string) (subject, rest string, isRepeat bool) {
 	return subject, rest, true
 }
 
-// joinCause joins the parts that cutCause has left. If only a remark in parentheses is left, it becomes a clause.
+// joinCause joins the parts that cutCause has left. A remark in parentheses still needs something to refer to.
 func joinCause(subject, rest string) string {
 	switch {
 	case rest == "":
 		return subject
-	case strings.HasPrefix(rest, "(the last of "):
-		return subject + ": this was " + strings.Trim(rest, "()")
 	case strings.HasPrefix(rest, "("):
-		return subject + " " + rest
+		return subject + ": as above " + rest
 	}
 	return subject + ": " + rest
 }
@@ -52,7 +53,8 @@ func shortenRecord(text string, summary []string) string {
 	subject, rest, _ := cutCause(text, summary[0])
 	shown := strings.Join(summary, "\n")
 	clauses := slices.DeleteFunc(strings.Split(rest, ", "), func(clause string) bool {
-		return strings.Contains(shown, strings.TrimPrefix(clause, "last output: "))
+		_, value, hasLabel := strings.Cut(clause, ": ")
+		return strings.Contains(shown, clause) || hasLabel && strings.Contains(shown, value)
 	})
 	return joinCause(subject, strings.Join(clauses, ", "))
 }

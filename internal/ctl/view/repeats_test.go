@@ -13,7 +13,7 @@ func TestWithoutRepeats(t *testing.T) {
 		Problems: []ops.Problem{{Problem: "it should run, but it was killed"}},
 		Causes:   []Record{{Text: "web is STOPPED: it was killed, conciliation, last output: bye"}},
 	})
-	if got, want := e.Problems[0].Problem, "it should run, but it does not"; got != want {
+	if got, want := e.Problems[0].Problem, "it should run; the cause is above"; got != want {
 		t.Errorf("got the problem %q, want %q", got, want)
 	}
 	if got, want := e.Causes[0].Text, "web is STOPPED: conciliation"; got != want {

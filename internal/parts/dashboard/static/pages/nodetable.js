@@ -71,7 +71,7 @@ function NodeTable({ rows, isDetailed }) {
       ${isDetailed && html`<td><${Since} t=${n.since} /></td>`}
       <${Load} label="CPU" value=${r.cpu} /><${Load} label="Memory" value=${r.memory} />
       ${showsRules && html`<td class="n">${n.load}%${hostLoad(n) != null && `, host ${hostLoad(n)}%`}</td>`}
-      <td class="n">${isServing(n) ? html`<a href=${pagePath(['processes'], { node: n.nick })}>${r.up} up</a>
+      <td class="n">${isServing(n) ? html`<a href=${pagePath(['processes'], { node: n.nick })}>${`${r.up} up`}</a>
         ${r.failed > 0 && html`, <span class="bad">${r.failed} failed</span>`}` : '–'}</td>
       <td class="n">${r.release}</td><td>${r.notes || null}</td></tr>`)}<//>`;
 }

@@ -1,5 +1,5 @@
 // This is the first page. It says what is wrong and why, whether everything runs, and what happened in the last day.
-import { html, Empty, Head, NodeLink, State, nodeNames, plural } from '../ui.js';
+import { html, Empty, Head, NodeLink, nodeNames, plural } from '../ui.js';
 import { state, useStore } from '../store.js';
 import { countStates, isIdleJob, isServing } from '../facts.js';
 import { useDeployments, usePrograms } from '../apps.js';
@@ -11,7 +11,8 @@ import { Problems } from './wrong.js';
 
 const maxAwaited = 10;
 
-const ClusterState = () => html`<span class="row">Cluster <${State} word=${state.cluster.state} /></span>
+// The state has no colour, because a cluster is also in OPERATION while its programs fail.
+const ClusterState = () => html`<span>Cluster <b>${state.cluster.state}</b></span>
   <span>${state.cluster.master ? html`Master <${NodeLink} id=${state.cluster.master} />` : 'no Master'}</span>`;
 
 // Synchronization says what the cluster waits for.
