@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // lastRelease is the commit of the latest release. Its golden files include those of all earlier releases.
@@ -47,9 +49,7 @@ func readPins(t *testing.T, format string) map[pin]bool {
 // TestReleasedValuesStayPinned checks that every path and value that a release has pinned is still in the golden files
 // of the releases.
 func TestReleasedValuesStayPinned(t *testing.T) {
-	if testing.Short() {
-		t.Skip("for make test-system")
-	}
+	slowtest.SkipIfShort(t)
 	listing, err := runGit("ls-tree", "-r", "--name-only", lastRelease)
 	if err != nil {
 		t.Skip("needs the Git history")
