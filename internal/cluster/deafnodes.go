@@ -106,6 +106,6 @@ func (c *Core) isMasterPartlyDeaf() bool {
 	}
 	return slices.ContainsFunc(running, func(n *node) bool {
 		master := c.byID[n.modes.Master]
-		return master != nil && master.state == InstanceRunning && !master.seesRunning(n)
+		return master != nil && master.state == InstanceRunning && !master.modes.Hears(n.id.Identifier)
 	})
 }

@@ -260,8 +260,12 @@ func (c *Core) explainNoVote(n *node, voters []string) string {
 		switch v := c.byID[id]; {
 		case v == nil:
 			return fmt.Sprintf("it does not know %s", id)
+		case v.state == InstanceRunning && v.modes.Instances[n.id.Identifier] == InstanceChecked:
+			return fmt.Sprintf("%s has not admitted it yet", v)
 		case v.state == InstanceRunning && !v.seesRunning(n):
 			return fmt.Sprintf("%s receives no messages from it", v)
+		case n.modes.Instances[id] == InstanceChecked:
+			return fmt.Sprintf("it has not admitted %s yet", v)
 		case !n.seesRunning(v):
 			return fmt.Sprintf("it receives no messages from %s", v)
 		}
