@@ -57,7 +57,7 @@ func (o *operations) listNodes(ctx context.Context) []ops.Node {
 		member := view.Self
 		if t.identifier != "" {
 			member = view.Instance(t.identifier)
-			if member == nil || member.Availability >= cluster.Withdrawn {
+			if member == nil || !member.Availability.IsMember() {
 				continue
 			}
 		}

@@ -17,11 +17,11 @@ func (c *Core) setLocalAvailability(s Availability) {
 	c.share(Delta{Availability: &s})
 	c.setAvailability(c.self, s)
 	switch {
-	case !s.isMember():
+	case !s.IsMember():
 		c.leaveCluster()
 		c.dropRecords()
 		c.setStandaloneAutorestart(true)
-	case !before.isMember():
+	case !before.IsMember():
 		// The Modes have changed without being published, so the next change needs a new base.
 		c.share(Delta{Modes: new(c.sharedModes)})
 		c.setStandaloneAutorestart(false)
@@ -68,7 +68,7 @@ func (c *Core) rejoin() {
 // admitSelf takes the local node through its own handshake, once it has had its first tick and is allowed to
 // participate.
 func (c *Core) admitSelf() {
-	if c.self.state == InstanceStopped && c.suspendReason == "" && c.self.availability.isMember() &&
+	if c.self.state == InstanceStopped && c.suspendReason == "" && c.self.availability.IsMember() &&
 		!c.lastTickAt.IsZero() {
 		c.setInstance(c.self, InstanceChecking)
 		c.setInstance(c.self, InstanceChecked)
@@ -204,7 +204,7 @@ func (c *Core) isMovable(p *proc) bool {
 				}
 			}
 		}
-		return load <= maxLoad && firstRejection(n, []filter{c.runningFilter, known}) == ""
+		return load <= MaxLoad && firstRejection(n, []filter{c.runningFilter, known}) == ""
 	})
 }
 

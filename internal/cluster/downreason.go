@@ -179,7 +179,7 @@ func (c *Core) deriveDownReason(n *node, fence bool) DownReason {
 	switch {
 	case n.isRevoked:
 		a.Kind = WasRevoked
-	case !n.availability.isMember():
+	case !n.availability.IsMember():
 		a.Kind = HasLeft
 	case n.shutdown != nil && n.shutdown.Restart:
 		a.Kind = WasRestarted

@@ -235,7 +235,7 @@ func (c *Core) handleCrash(p *proc, ran bool) {
 	case s == rules.RunningFailureContinue || s == rules.RunningFailureRestartProcess || c.state().isClosing():
 	case (!ran || p.isStep()) && c.isStartedByPeer(p.app): // That peer applies the starting failure strategy.
 	case !c.isMaster() || !c.state().isWorking() || c.state() == Election:
-		if ran && c.self.availability.isMember() {
+		if ran && c.self.availability.IsMember() {
 			c.recordLoss(p)
 		}
 	case !c.endOnFailure(p) && p.forced == nil:

@@ -17,7 +17,7 @@ func (c *Core) storeFrozen() {
 		return
 	}
 	var list []Frozen
-	if c.self.availability.isMember() {
+	if c.self.availability.IsMember() {
 		list = distinctFrozen(slices.Concat(c.frozen, c.restoredFrozen, c.frozenIfPartitioned()))
 	}
 	if !slices.Equal(list, c.storedFrozen) {
@@ -54,7 +54,7 @@ func (c *Core) reviewRestoredFrozen() {
 	hasJoined := c.state().isWorking()
 	c.restoredFrozen = slices.DeleteFunc(c.restoredFrozen, func(f Frozen) bool {
 		switch {
-		case !c.self.availability.isMember(), c.namesUnknownNode(f) && !c.cfg.Discovery, c.isOutdated(f):
+		case !c.self.availability.IsMember(), c.namesUnknownNode(f) && !c.cfg.Discovery, c.isOutdated(f):
 			return true
 		case c.find(f.Namespec) == nil: // A peer that has yet to connect may still report the process.
 			return hasJoined

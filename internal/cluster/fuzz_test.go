@@ -193,7 +193,7 @@ func fuzzed(t *testing.T, data []byte) {
 			}
 		}
 		// A node that has left publishes no transitions. When it rejoins, its peers start from a new Report.
-		if !l.c.self.availability.isMember() {
+		if !l.c.self.availability.IsMember() {
 			state = l.c.Report().Modes.State
 			if state != Off && state != Final {
 				t.Fatalf("the node has left the cluster, but reports the state %s", state)

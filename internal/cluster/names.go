@@ -19,7 +19,7 @@ func (c *Core) handleNameTaken(ev NameTaken) {
 // setSuspended takes the local node out of the cluster for the given reason, or lets it rejoin if the reason is
 // empty. Local processes keep running.
 func (c *Core) setSuspended(reason string) {
-	if c.suspendReason == reason || !c.self.availability.isMember() {
+	if c.suspendReason == reason || !c.self.availability.IsMember() {
 		return
 	}
 	c.suspendReason = reason

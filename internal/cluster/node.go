@@ -414,7 +414,7 @@ func (c *Core) retireFailedNodes() []*node {
 	}
 	for _, n := range gone {
 		// A node that announced its withdrawal has left on purpose.
-		if !n.availability.isMember() {
+		if !n.availability.IsMember() {
 			c.setLeft(n, true)
 		}
 		forget := n.availability == Gone && n.isDiscovered && !n.isRevoked

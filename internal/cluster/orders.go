@@ -84,7 +84,7 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 		c.emit(Refuse{ID: ev.ID, Reason: "the request arrived too late"})
 		return
 	}
-	if !c.self.availability.isMember() {
+	if !c.self.availability.IsMember() {
 		c.emit(Refuse{ID: ev.ID, Reason: "this instance has left the cluster"})
 		return
 	}

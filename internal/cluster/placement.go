@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// maxLoad is the highest total expected_loading that one host may have, in percent.
-const maxLoad = 100
+// MaxLoad is the highest total expected_loading that one host may have, in percent.
+const MaxLoad = 100
 
 // candidate is a node that can run a process. Its loads include the starts that are placed but not yet running.
 type candidate struct {
@@ -114,10 +114,10 @@ func (c *Core) chooseNode(
 			rejected.add(n, "it is not the local instance")
 			continue
 		}
-		if cand.hostLoad+load > maxLoad {
+		if cand.hostLoad+load > MaxLoad {
 			rejected = append(rejected, rejection{
 				node:          n,
-				reason:        fmt.Sprintf("its expected load %d+%d would exceed %d", cand.hostLoad, load, maxLoad),
+				reason:        fmt.Sprintf("its expected load %d+%d would exceed %d", cand.hostLoad, load, MaxLoad),
 				hasSharedHost: cand.hostLoad > cand.nodeLoad,
 			})
 			continue

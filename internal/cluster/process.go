@@ -146,7 +146,7 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 		app.procs = insertSorted(app.procs, p, func(p *proc) string { return p.ns.Process })
 	}
 	c.updateReplicaRules(p, info)
-	if n == c.self && p.infos[n] == nil && c.self.availability.isMember() && p.rules.RunningFailure.WholeApplication() {
+	if n == c.self && p.infos[n] == nil && c.self.availability.IsMember() && p.rules.RunningFailure.WholeApplication() {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}
 	c.setInfo(p, n, info)
@@ -178,7 +178,7 @@ func (c *Core) setRules(p *proc, r rules.Program) {
 		!slices.Equal(was.Names, is.Names) {
 		p.assigned = nil
 	}
-	if p.infos[c.self] != nil && c.self.availability.isMember() && r.RunningFailure.WholeApplication() &&
+	if p.infos[c.self] != nil && c.self.availability.IsMember() && r.RunningFailure.WholeApplication() &&
 		!p.rules.RunningFailure.WholeApplication() {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}

@@ -93,7 +93,7 @@ func (c *Core) mergeRecords(list []Record) {
 // storeRecord keeps a record unless a later one is known, and reports whether it did.
 func (c *Core) storeRecord(r Record) bool {
 	s := &c.records
-	if !c.self.availability.isMember() || c.state().isClosing() || !r.supersedes(s.byName[r.Name]) {
+	if !c.self.availability.IsMember() || c.state().isClosing() || !r.supersedes(s.byName[r.Name]) {
 		return false
 	}
 	if s.byName == nil {

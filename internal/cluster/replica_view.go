@@ -403,7 +403,7 @@ func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress
 func (s *replicaScheduler) assessScheduler(reason string) (ReplicaProgress, string) {
 	master := s.master
 	switch {
-	case !s.self.availability.isMember():
+	case !s.self.availability.IsMember():
 		return ReplicaStuck, "this node has left its cluster"
 	case master == nil:
 		return ReplicaChanging, "the cluster has no Master"

@@ -13,7 +13,7 @@ import (
 
 // isStandalone reports whether the local node runs outside any cluster.
 func (s *settingsStore) isStandalone() bool {
-	return s.cfg.IsStandalone || !s.self.availability.isMember()
+	return s.cfg.IsStandalone || !s.self.availability.IsMember()
 }
 
 // ensureLineage creates a lineage if the node has none. A former member of a cluster that runs standalone gets a new

@@ -45,7 +45,7 @@ func (c *Core) publishModes() {
 		return
 	}
 	c.sharedModes = *m
-	if c.self.availability.isMember() {
+	if c.self.availability.IsMember() {
 		c.share(Delta{ModesChange: diffModes(&before, m)})
 	}
 	c.touchNode(c.self)

@@ -94,8 +94,8 @@ var availabilityNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN",
 // String returns the upper-case name of the availability.
 func (s Availability) String() string { return enumName(availabilityNames, int(s)) }
 
-// isMember reports whether a node with this availability belongs to the cluster.
-func (s Availability) isMember() bool { return s < Withdrawn }
+// IsMember reports whether a node with this availability belongs to the cluster.
+func (s Availability) IsMember() bool { return s < Withdrawn }
 
 // InstanceState is the state of a node as another node sees it.
 type InstanceState int

@@ -85,7 +85,7 @@ func (s *Snapshot) markUnresponsive(nick string) {
 // findUnresponsive sets s.Unheard, s.Suspected and s.HasStrangers from the cluster view. A node that has withdrawn
 // from its cluster expects no peers.
 func (s *Snapshot) findUnresponsive(v *cluster.View) {
-	if v.Self.Availability >= cluster.Withdrawn {
+	if !v.Self.Availability.IsMember() {
 		return
 	}
 	var witnesses []*cluster.InstanceView

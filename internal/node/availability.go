@@ -26,7 +26,7 @@ func (s *availability) effective() cluster.Availability {
 // SetAvailability changes the availability of a cluster member. It has no effect on the cluster while the node
 // is not a member. Use Join and Withdraw to change the membership itself.
 func (n *Node) SetAvailability(s cluster.Availability) {
-	if s < cluster.Withdrawn {
+	if s.IsMember() {
 		n.changeAvailability(func(local *availability) { local.wanted = s })
 	}
 }
@@ -50,7 +50,7 @@ func (n *Node) changeAvailability(change func(*availability)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change(s)
-	if s.effective() >= cluster.Withdrawn {
+	if !s.effective().IsMember() {
 		return
 	}
 	keepUnmovable := cluster.LocalKeepUnmovable{On: s.drain != nil && s.wanted < cluster.Draining}

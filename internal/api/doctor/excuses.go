@@ -48,7 +48,7 @@ func excuse(check Check, name process.Namespec, text string) Problem {
 // PendingRepairs returns the excused states of a cluster: the lack of a Master, or else the managed processes that the
 // cluster is still trying to start.
 func PendingRepairs(v *cluster.View, now time.Time) (found []Problem) {
-	if v.Self.Availability >= cluster.Withdrawn {
+	if !v.Self.Availability.IsMember() {
 		return nil
 	}
 	if v.Master() == nil {

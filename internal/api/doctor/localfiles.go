@@ -94,7 +94,7 @@ func areAllMembersRunning(v *cluster.View) bool {
 }
 
 func isMember(i *cluster.InstanceView) bool {
-	return i.Availability < cluster.Withdrawn && i.DownReason.Kind != cluster.WasRevoked
+	return i.Availability.IsMember() && i.DownReason.Kind != cluster.WasRevoked
 }
 
 func isInSet(cfg *config.Config, pos ini.Position) bool {

@@ -59,7 +59,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		add(Error, Names, self.Nick, ownName, "%s does not participate in its cluster: %s", self.Nick, self.Problem)
 		return found
 	}
-	if self.Availability >= cluster.Withdrawn {
+	if !self.Availability.IsMember() {
 		return nil // A node outside its cluster does not miss the other nodes.
 	}
 	for _, i := range v.Instances {
@@ -71,7 +71,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		switch {
 		case awaitsSequence(v, i):
 			found = append(found, describeWaitingNode(v, i))
-		case i == self || i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned():
+		case i == self || !i.Availability.IsMember() || i.DownReason.IsPlanned():
 		case i.NickOwner != "":
 			p := add(Error, Names, i.Nick, ownName, "%s does not participate in the cluster: %s", i.Nick, i.Problem)
 			p.Instance = i.Identifier
@@ -137,7 +137,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
 	running, members := 0, 0
 	for _, other := range v.Instances {
-		if other.Availability >= cluster.Withdrawn {
+		if !other.Availability.IsMember() {
 			continue
 		}
 		members++

@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
-
-// fullLoad is the highest total expected_loading of one host, in percent.
-const fullLoad = 100
 
 // A ruleReview examines the rules of one managed group of the local node.
 type ruleReview struct {
@@ -87,13 +85,13 @@ func (r *ruleReview) checkLoad() []RuleFinding {
 			load += p.ExpectedLoad
 		}
 	}
-	if load <= fullLoad {
+	if load <= cluster.MaxLoad {
 		return nil
 	}
 	f, _ := r.blameApplication("distribution")
 	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because %s needs one host for an expected_loading of %d",
 		r.group.Name, r.app.Distribution, load)
-	f.Hint = fmt.Sprintf("lower the total to %d, or change the distribution", fullLoad)
+	f.Hint = fmt.Sprintf("lower the total to %d, or change the distribution", cluster.MaxLoad)
 	return []RuleFinding{f}
 }
 

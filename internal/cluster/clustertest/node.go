@@ -110,7 +110,7 @@ func (n *Node) JumpClock(d time.Duration) {
 }
 
 // isMember reports whether the node is up and takes part in gossip.
-func (n *Node) isMember() bool { return n.core != nil && n.availability < cluster.Withdrawn }
+func (n *Node) isMember() bool { return n.core != nil && n.availability.IsMember() }
 
 // Start boots a node.
 func (n *Node) Start() {
@@ -229,11 +229,11 @@ func (n *Node) SetAvailability(s cluster.Availability) {
 	if n.core == nil {
 		return
 	}
-	if before := n.availability; before >= cluster.Withdrawn {
+	if before := n.availability; !before.IsMember() {
 		n.claimName()
 	}
 	n.availability = s
-	if s >= cluster.Withdrawn {
+	if !s.IsMember() {
 		// A departed node publishes nothing, so read its state from its view.
 		n.modes = n.core.Report().Modes
 		n.closeStreams()

@@ -54,7 +54,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a node that leaves withdraws its pending starts",
 			File:      "internal/cluster/sharemodes.go",
-			Fix:       "if c.self.availability.isMember() {",
+			Fix:       "if c.self.availability.IsMember() {",
 			Without:   "{",
 			Violation: "was to be started again when the Master was lost",
 		},

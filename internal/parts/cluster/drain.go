@@ -49,7 +49,7 @@ func (p drainer) load() (r availabilityRecord) {
 // Drain implements api.Membership.
 func (p drainer) Drain(ctx context.Context, isForced bool) ([]string, error) {
 	v := p.Cluster.View()
-	if v.Self.Availability >= cluster.Withdrawn {
+	if !v.Self.Availability.IsMember() {
 		return nil, node.ErrNoMember
 	}
 	r := p.load()

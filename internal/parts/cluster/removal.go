@@ -91,7 +91,7 @@ func (p drainer) rejoin(ctx context.Context) error {
 	p.removal.mu.Lock()
 	defer p.removal.mu.Unlock()
 	isOut := p.removal.isOut.Load()
-	if !isOut && p.Cluster.View().Self.Availability >= cluster.Withdrawn {
+	if !isOut && !p.Cluster.View().Self.Availability.IsMember() {
 		return node.ErrNoMember
 	}
 	if p.Identity != nil {

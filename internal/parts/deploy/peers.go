@@ -67,13 +67,13 @@ type members struct {
 // isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
 func (c peerClient) isStandalone() bool {
 	v := c.view()
-	return v == nil || v.Self.Availability >= cluster.Withdrawn ||
+	return v == nil || !v.Self.Availability.IsMember() ||
 		len(v.Instances) == 1 && !c.discoversPeers()
 }
 
 func (c peerClient) members(v *cluster.View) (m members) {
 	self := c.self
-	if v == nil || v.Self.Availability >= cluster.Withdrawn {
+	if v == nil || !v.Self.Availability.IsMember() {
 		return members{master: self, names: []string{self}}
 	}
 	if master := v.Master(); master != nil {

@@ -172,7 +172,7 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 
 // handleStart passes a start request to the cluster core of this node, and waits for the result.
 func (d *driver) handleStart(ctx context.Context, q startRequest) startResponse {
-	if len(q.Scope) == 0 || d.view() == nil || d.view().Self.Availability >= cluster.Withdrawn {
+	if len(q.Scope) == 0 || d.view() == nil || !d.view().Self.Availability.IsMember() {
 		return startResponse{}
 	}
 	if d.deps.Gate.DistrustsPeers() {
@@ -298,5 +298,5 @@ func (d *driver) restoreManaged(ctx context.Context, existed, ran map[process.Na
 // isManaged reports whether the Master decides where a process runs.
 func (d *driver) isManaged(ns process.Namespec) bool {
 	v := d.view()
-	return v != nil && v.Self.Availability < cluster.Withdrawn && d.isManagedBy(d.rulesInForce(), ns.Group)
+	return v != nil && v.Self.Availability.IsMember() && d.isManagedBy(d.rulesInForce(), ns.Group)
 }

@@ -123,7 +123,7 @@ func isResponsive(v *cluster.View, node *cluster.InstanceView) bool {
 }
 
 func isMember(v *cluster.View, node *cluster.InstanceView) bool {
-	hasLeft := node.Availability >= cluster.Withdrawn || slices.Contains(v.Self.Modes.Left, node.Identifier)
+	hasLeft := !node.Availability.IsMember() || slices.Contains(v.Self.Modes.Left, node.Identifier)
 	return !hasLeft && node.State != cluster.InstanceIsolated && node.NickOwner == ""
 }
 

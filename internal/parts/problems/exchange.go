@@ -114,7 +114,7 @@ func (e *exchange) summarize(ctx context.Context, d depth) summary {
 func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summary {
 	v := e.lister.view()
 	s := summary{Merger: v.Self.Nick}
-	if v.Self.Availability >= cluster.Withdrawn {
+	if !v.Self.Availability.IsMember() {
 		s.Nodes = doctor.Nodes(v, doctor.Peers{})
 		return s
 	}
@@ -146,7 +146,7 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 			facts.Rules[i.Identifier] = *r.Rules
 			losses[i.Identifier] = r.Losses
 		}
-		isMember := i.Availability < cluster.Withdrawn && i.DownReason.Kind != cluster.WasRevoked
+		isMember := i.Availability.IsMember() && i.DownReason.Kind != cluster.WasRevoked
 		if isMember && !r.Report.IsComplete {
 			s.Unknown = append(s.Unknown, i.Nick)
 		}

@@ -70,7 +70,7 @@ func (p *prober) update(v *cluster.View) map[string]*probe {
 	defer p.mu.Unlock()
 	probes := map[string]*probe{}
 	for _, i := range v.Instances {
-		isExcused := i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned()
+		isExcused := !i.Availability.IsMember() || i.DownReason.IsPlanned()
 		if i == v.Self || i.State == cluster.InstanceRunning || isExcused {
 			continue
 		}

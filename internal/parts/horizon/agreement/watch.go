@@ -59,7 +59,7 @@ func (h *History) logMasterChange(v *cluster.View, master cluster.Identity) {
 	case master.Identifier != "":
 		h.record(eventlog.Info, eventlog.CodeMasterElected, h.peer(master), "%s is the Master.", master.Nick)
 	// A missing Master is not an error for a node that has left the cluster.
-	case v.Self.Availability < cluster.Withdrawn:
+	case v.Self.Availability.IsMember():
 		url := ""
 		if h.cfg.Exchange != nil {
 			url = h.cfg.Exchange()
