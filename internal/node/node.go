@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/node/peerconn"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/upgradegate"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -95,6 +96,7 @@ type Node struct {
 	view     atomic.Pointer[cluster.View]
 	watchers watchers
 	samples  samples
+	upgrades upgradegate.Gate
 	// client sends requests to peers over the connections in pool.
 	client *http.Client
 	pool   *peerconn.Pool
@@ -300,6 +302,8 @@ func (n *Node) SetRollouts(affected cluster.LocalRollouts) { n.inbox.put(affecte
 // *cluster.RequestError if the cluster rejected the request or could not fulfill it.
 func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	n.wake()
+	endDelay := n.delayUpgrades(ctx, r)
+	defer endDelay()
 	reply := make(chan cluster.Reply, 1)
 	n.mu.Lock()
 	n.lastRequestID++

@@ -28,7 +28,7 @@ const jobTimeout = time.Hour
 func (p *Part) MoveData(
 	ctx context.Context, app, node string, progress func(ops.DataProgress),
 ) (ops.DataResult, error) {
-	end, err := p.upgrades.hold(ctx, app, true)
+	end, err := p.delayUpgrades(ctx, app, true)
 	if err != nil {
 		return ops.DataResult{}, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/survey"
+	"github.com/supvisors/supvisors/internal/upgradegate"
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
@@ -76,7 +77,7 @@ type Part struct {
 	stop  context.CancelCauseFunc
 	// work counts the goroutines and the requests that may change the disk.
 	work     sync.WaitGroup
-	upgrades upgradeGate
+	upgrades upgradegate.Gate
 	firstApp sync.Once
 	leaving  sync.Once
 

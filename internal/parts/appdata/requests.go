@@ -135,7 +135,7 @@ func (p *Part) serve(ctx context.Context, c call) (response, error) {
 	}
 	if h.access == rpc.Admin { // These are the steps of moves and restores.
 		isFirstStep := slices.Contains([]operation{opMove, opReceiveMove, opRestore, opRestoreState}, c.Op)
-		end, err := p.upgrades.hold(ctx, c.App, isFirstStep)
+		end, err := p.delayUpgrades(ctx, c.App, isFirstStep)
 		if err != nil {
 			return response{}, err
 		}

@@ -26,7 +26,7 @@ import (
 func (p *Part) RestoreData(
 	ctx context.Context, q ops.DataRestore, archive io.Reader, progress func(ops.DataProgress),
 ) (none ops.DataResult, err error) {
-	end, err := p.upgrades.hold(ctx, q.App, true)
+	end, err := p.delayUpgrades(ctx, q.App, true)
 	if err != nil {
 		return none, err
 	}

@@ -95,6 +95,14 @@ func (p *PlanPart) Open() (err error) {
 // FrozenAs implements base.Freezer.
 func (p *PlanPart) FrozenAs() string { return "cluster" }
 
+// PauseForUpgrade implements base.Pauser.
+func (p *PlanPart) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
+	if p.deps.Cluster == nil {
+		return func() {}, nil
+	}
+	return p.deps.Cluster.Node.PauseForUpgrade(ctx)
+}
+
 // Freeze implements base.Freezer.
 func (p *PlanPart) Freeze(context.Context) (json.RawMessage, error) {
 	c := p.deps.Cluster

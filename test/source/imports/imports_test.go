@@ -31,6 +31,7 @@ var imports = []subsystem{
 	{"internal/caller", []string{"internal/process/pattern"}},
 	{"internal/timespec", nil},
 	{"internal/recent", nil},
+	{"internal/upgradegate", nil},
 	{"internal/wakeup", nil},
 	{"internal/transit", nil},
 	{"internal/cmdline", nil},
@@ -85,7 +86,8 @@ var imports = []subsystem{
 
 // leaves are small packages that every package may import, except rpc, rules and the examples.
 var leaves = []string{
-	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk", "internal/wakeup",
+	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
+	"internal/upgradegate", "internal/wakeup",
 	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix", "internal/recent",
 	"internal/ingress/domain", "internal/ingress/route", "internal/git", "internal/cluster/rollout/progress",
 	"internal/transit",
