@@ -146,7 +146,8 @@ func (g *Gateway) requireVerb(verb string, h http.HandlerFunc) http.Handler {
 		allow = "GET, HEAD, OPTIONS"
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == verb || verb == http.MethodGet && r.Method == http.MethodHead {
+		isHeadForGet := verb == http.MethodGet && r.Method == http.MethodHead
+		if r.Method == verb || isHeadForGet {
 			h(w, r)
 		} else if !respond.Options(w, r, allow) {
 			g.writeJSON(w, http.StatusMethodNotAllowed, failure{

@@ -77,8 +77,11 @@ func masterTimeout(state cluster.State) time.Duration {
 // awaitReplicaView returns the state of the replicas, or a fault if this node does not know it.
 func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error) {
 	view := o.scheduler.View()
+	if view.CheckFromDistribution() == nil {
+		return view, nil
+	}
 	// The scheduler of a standalone daemon without replicas may be dormant, and then never elects itself.
-	if view.CheckFromDistribution() == nil || o.cluster == nil && len(o.sup.ReplicatedPrograms()) == 0 {
+	if o.cluster == nil && len(o.sup.ReplicatedPrograms()) == 0 {
 		return view, nil
 	}
 	watch := o.scheduler.Watch(1)

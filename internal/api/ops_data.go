@@ -72,7 +72,8 @@ func (o *operations) admitDataRequest(ctx context.Context, role rpc.Access, app,
 	data, isSticky := o.appData.SummarizeData(ctx, app)
 	programs := view.ProgramsOf(app)
 	if !isSticky && (len(programs) == 0 || programs[0].Definition.Version == 0) {
-		return "", rpc.NewFault(rpc.BadName, fmt.Sprintf("no app %.100q is deployed: supervisorctl apps lists the apps", app))
+		return "", rpc.NewFault(rpc.BadName,
+			fmt.Sprintf("no app %.100q is deployed: supervisorctl apps lists the apps", app))
 	}
 	if node != "" {
 		found := view.Resolve(node)

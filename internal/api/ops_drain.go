@@ -472,7 +472,8 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	if warning := warnOfLogins(n.Nick); !slices.Contains(remote.Warnings, warning) {
 		change.Warnings = append(change.Warnings, warning)
 	}
-	if listed && (n != view.Self || len(o.clusterOptions.Instances) > 1) {
+	isOnlyEntry := n == view.Self && len(o.clusterOptions.Instances) <= 1
+	if listed && !isOnlyEntry {
 		change.Note = removeFromListHint
 	}
 	return change

@@ -120,7 +120,8 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, program)...)
 		e.add(whyDetail, describeSharedPort(program, e.problems)...)
 	}
-	if (isApp || program != nil) && e.state != process.Running.String() {
+	isAppOrProgram := isApp || program != nil
+	if isAppOrProgram && e.state != process.Running.String() {
 		o.addClusterWait(&e)
 	}
 	e.addUnknown(list.Unknown)
@@ -239,7 +240,8 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 	if isDue && !hasIdleReason {
 		o.addClusterWait(&e)
 	}
-	if len(running) > 0 && (e.state != process.Running.String() || needsNodeLine(view, clusterProcess)) {
+	saysRunning := e.state == process.Running.String()
+	if len(running) > 0 && (!saysRunning || needsNodeLine(view, clusterProcess)) {
 		slices.Sort(running)
 		e.add(whyDetail, "it is RUNNING on "+strings.Join(running, ", "))
 	}

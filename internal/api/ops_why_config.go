@@ -143,7 +143,8 @@ func (r configReview) findMistakes(fresh *config.Config, names map[string]bool) 
 // mayRead reports whether the caller may read the text of a problem. Most texts quote the value of an option.
 func (r configReview) mayRead(p config.Problem) bool {
 	quotesNoValue := p.Kind == ini.KindUnknownOption || p.Kind == ini.KindUnknownSection
-	return quotesNoValue || r.maySeeSecrets && !config.IsSecretOption(p.Key)
+	maySeeValue := r.maySeeSecrets && !config.IsSecretOption(p.Key)
+	return quotesNoValue || maySeeValue
 }
 
 // findChanges returns a note for each of the processes that an update would change. The processes of one program get

@@ -43,7 +43,8 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 		return explainClusterWait(view, options)
 	}
 	reason := idleReason{clause: "no user has started it, and it has autostart=false"}
-	if !isManaged && (hasRules || len(view.Instances) > 1) {
+	mayExpectClusterStart := hasRules || len(view.Instances) > 1
+	if !isManaged && mayExpectClusterStart {
 		reason.advice = "the cluster does not start it, because " + o.explainUnmanaged(local.Spec.Group)
 	}
 	return reason
@@ -146,9 +147,11 @@ func findUnfinishedStart(
 	for _, app := range view.Applications {
 		isEarlierApp := isDistributing && precedes(app.Rules.StartSequence, own.Rules.StartSequence)
 		for _, q := range app.Processes {
-			isEarlier := isEarlierApp && q.Rules.StartSequence > 0 ||
-				app == own && precedes(q.Rules.StartSequence, p.Rules.StartSequence)
-			isUnderWay := q.State.IsRunning() && (q.State != process.Running || q.Rules.WaitExit)
+			startsWithEarlierApp := isEarlierApp && q.Rules.StartSequence > 0
+			isEarlierInOwnApp := app == own && precedes(q.Rules.StartSequence, p.Rules.StartSequence)
+			isEarlier := startsWithEarlierApp || isEarlierInOwnApp
+			hasFinishedStart := q.State == process.Running && !q.Rules.WaitExit
+			isUnderWay := q.State.IsRunning() && !hasFinishedStart
 			if isEarlier && isUnderWay && q.FollowsSequence() {
 				return q
 			}

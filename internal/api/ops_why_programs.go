@@ -26,7 +26,8 @@ func (o *operations) explainReplicas(
 		}
 	}
 	state, lines := summarizeReplicas(p, replicas)
-	if len(replicas) == 0 || replicas[0].Info == nil || len(replicas) > 1 && !p.Options.IsOnAllNodes {
+	hasSeveralNumbered := len(replicas) > 1 && !p.Options.IsOnAllNodes
+	if len(replicas) == 0 || replicas[0].Info == nil || hasSeveralNumbered {
 		e := explanation{name: name.String(), causes: o.findCauses(ctx, name.String())}
 		e.setState(state, lines...)
 		e.notes = o.reviewConfig(ctx, p.Name.String())

@@ -55,7 +55,8 @@ func Inspect(ctx context.Context, archive *os.File, name string, maxBytes int64)
 		result.count(e)
 		finder.observe(e)
 		at := path.Clean(e.name)
-		if e.mode.IsRegular() && !e.isHardLink && (at == name || at == path.Join(finder.top, name)) {
+		hasWantedName := at == name || at == path.Join(finder.top, name)
+		if e.mode.IsRegular() && !e.isHardLink && hasWantedName {
 			file := File{Mode: e.mode, Modified: e.modified}
 			file.Content, err = io.ReadAll(io.LimitReader(e.content, maxBytes))
 			candidates[at] = file

@@ -82,7 +82,8 @@ func (c *Core) leaveCluster() {
 	for _, n := range c.nodes {
 		n.isInGossip = false
 		c.forgetDeafness(n)
-		if (n.state.isActive() || n.silentEpoch != "") && n != c.self {
+		mayHaveProcesses := n.state.isActive() || n.silentEpoch != ""
+		if mayHaveProcesses && n != c.self {
 			c.loseProcesses(n)
 			c.setInstance(n, InstanceStopped)
 		}

@@ -243,7 +243,7 @@ func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.isBatching = now.Before(c.batchEnd()) && c.isBatchable(ev)
 	version := c.topologyVersion
 	c.apply(ev)
-	if !c.isBatching && (!isTick(ev) || c.topologyVersion != version || !c.isIdle() || c.replicas.hasWork()) {
+	if !c.isBatching && !c.isQuietTick(ev, version) {
 		c.reconcile()
 	}
 	// End comes last, so that the updates for peers and the replies to clients are sent before the node exits.
@@ -255,6 +255,12 @@ func (c *Core) Step(now time.Time, ev Event) []Effect {
 	effects := c.effects
 	c.effects = nil
 	return effects
+}
+
+// isQuietTick reports whether ev is a tick that has left nothing to reconcile. versionBefore is the version that the
+// topology had before ev was applied.
+func (c *Core) isQuietTick(ev Event, versionBefore uint64) bool {
+	return isTick(ev) && c.topologyVersion == versionBefore && c.isIdle() && !c.replicas.hasWork()
 }
 
 func isTick(ev Event) bool {
@@ -270,10 +276,16 @@ func isTick(ev Event) bool {
 // isIdle reports whether a tick can skip reconciliation: the cluster is working, all nodes agree on the
 // topology, and no job, failure, request, update or drain is pending.
 func (c *Core) isIdle() bool {
-	return (c.state() == Operation || c.state() == Distribution) && c.isTopologyAgreed() && !c.hasJobs() &&
-		len(c.lost)+len(c.recentStarts)+len(c.failures.open)+len(c.pending)+len(c.missingRequests) == 0 &&
-		len(c.sharedModes.Updating) == 0 && c.observationsDueAt.IsZero() &&
-		!slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.availability == Draining })
+	if c.state() != Operation && c.state() != Distribution {
+		return false
+	}
+	if !c.isTopologyAgreed() || c.hasJobs() {
+		return false
+	}
+	backlog := len(c.lost) + len(c.recentStarts) + len(c.failures.open) + len(c.pending) + len(c.missingRequests)
+	hasPendingWork := backlog > 0 || len(c.sharedModes.Updating) > 0 || !c.observationsDueAt.IsZero()
+	isDraining := func(n *node) bool { return n.availability == Draining }
+	return !hasPendingWork && !slices.ContainsFunc(c.runningNodes(), isDraining)
 }
 
 // advanceClock sets the current time. Step runs at least once per tick, so a gap of two ticks or more means

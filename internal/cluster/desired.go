@@ -111,11 +111,15 @@ func (c *Core) recordUnsequencedStop(app *application, cause Cause) {
 // called before storeProcess, because it compares info with the previous status.
 func (c *Core) observeChange(n *node, info *ProcessInfo) {
 	p := c.find(info.Namespec())
-	if p == nil || !p.isManaged() || info.Job || n != c.self && info.Origin != OriginUnknown {
+	isRecordedByPeer := n != c.self && info.Origin != OriginUnknown
+	if p == nil || !p.isManaged() || info.Job || isRecordedByPeer {
 		return
 	}
 	before := p.infos[n]
-	if before == nil || before.State == info.State && before.WillRestart == info.WillRestart {
+	if before == nil {
+		return
+	}
+	if before.State == info.State && before.WillRestart == info.WillRestart {
 		return
 	}
 	intent := c.intentOf(p)
@@ -124,7 +128,8 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 		// An automatic start may race with a user's stop, and must not overwrite the record of that stop. If
 		// the process stays up, reviewRecords corrects the record later.
 		isAutomatic := info.ByCluster || info.Origin == OriginRollout || info.Restarts > 0
-		isOutdated := intent != IntentRun && (intent != IntentStop || !isAutomatic)
+		mayRaceWithStop := intent == IntentStop && isAutomatic
+		isOutdated := intent != IntentRun && !mayRaceWithStop
 		// A user's start is recorded even if the process should run already, because the record of an earlier
 		// stop on another node may still be on its way.
 		isUserStart := info.Origin == OriginUser && !isAutomatic

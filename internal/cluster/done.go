@@ -68,9 +68,15 @@ func (c *Core) mergeDone() {
 // has stopped start only for a client's request. A restart of the application does not name its scheduled jobs, so
 // those do not run.
 func (c *Core) processesToStart(app *application, cause Cause) []*proc {
-	startsAll := cause.Kind == ByRequest || cause.Kind == ByFailure && c.failures.restartsWhole(app)
+	isRestartByStrategy := cause.Kind == ByFailure && c.failures.restartsWhole(app)
+	startsAll := cause.Kind == ByRequest || isRestartByStrategy
 	return slices.DeleteFunc(app.sequencedProcs(), func(p *proc) bool {
-		return startsAll && p.runsOnSchedule() || !startsAll && c.isDone(p) ||
-			cause.Kind != ByRequest && c.isStoppedByUser(p)
+		if startsAll && p.runsOnSchedule() {
+			return true
+		}
+		if !startsAll && c.isDone(p) {
+			return true
+		}
+		return cause.Kind != ByRequest && c.isStoppedByUser(p)
 	})
 }

@@ -55,11 +55,17 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 // isSuperseded reports whether a process has failed or was stopped on the local node, and has run elsewhere since.
 func (c *Core) isSuperseded(p *proc) bool {
 	own := p.infos[c.self]
-	if own == nil || !p.isManaged() || !own.crashed() && !own.isClusterStop() {
+	if own == nil || !p.isManaged() {
+		return false
+	}
+	if !own.crashed() && !own.isClusterStop() {
 		return false
 	}
 	last := c.latestInfo(p)
-	return len(p.running) > 0 || p.downtime.IsRunForgotten || last != own && !last.isClusterStop()
+	if len(p.running) > 0 || p.downtime.IsRunForgotten {
+		return true
+	}
+	return last != own && !last.isClusterStop()
 }
 
 // mergeSuperseded applies Report.Superseded. A restart makes the local node forget its runs. Only a peer's report then
@@ -161,8 +167,11 @@ func startPosition(startSequence int) int {
 func (c *Core) isBeingChanged(app *application) bool {
 	isUpdating := func(n *node) bool { return slices.Contains(n.modes.Updating, app.name) }
 	isRollingOut := func(p *proc) bool { return c.rollingOut.has(p.ns) }
-	return c.hasJob(app) || c.hasJobOnPeer(app) || slices.ContainsFunc(c.runningNodes(), isUpdating) ||
-		slices.ContainsFunc(app.procs, isRollingOut) || c.awaitsStrategy(app)
+	if c.hasJob(app) || c.hasJobOnPeer(app) {
+		return true
+	}
+	isReplacing := slices.ContainsFunc(c.runningNodes(), isUpdating) || slices.ContainsFunc(app.procs, isRollingOut)
+	return isReplacing || c.awaitsStrategy(app)
 }
 
 // yieldsToRestart reports whether the automatic starts of an application wait, because a failure strategy is restarting
@@ -240,7 +249,8 @@ func (p *proc) startsAfter(q *proc) bool {
 // shouldBeRestored reports whether a process should run, is down through no fault of its own, and may be started
 // without a user's request.
 func (c *Core) shouldBeRestored(p *proc) bool {
-	return c.isDesired(p) && p.isDown() && p.frozen == nil && !p.runsOnce() && !c.hasFailedByItself(p)
+	isMissing := c.isDesired(p) && p.isDown()
+	return isMissing && p.frozen == nil && !p.runsOnce() && !c.hasFailedByItself(p)
 }
 
 func (c *Core) hasNodeFor(p *proc) bool {

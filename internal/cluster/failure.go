@@ -231,9 +231,10 @@ func (c *Core) endOnFailure(p *proc) bool {
 // running failure. Nodes other than the Master record the crash too, because the Master may already be gone
 // unnoticed.
 func (c *Core) handleCrash(p *proc, ran bool) {
+	isStartingFailure := !ran || p.isStep()
 	switch s := p.rules.RunningFailure; {
 	case s == rules.RunningFailureContinue || s == rules.RunningFailureRestartProcess || c.state().isClosing():
-	case (!ran || p.isStep()) && c.isStartedByPeer(p.app): // That peer applies the starting failure strategy.
+	case isStartingFailure && c.isStartedByPeer(p.app): // That peer applies the starting failure strategy.
 	case !c.isMaster() || !c.state().isWorking() || c.state() == Election:
 		if ran && c.self.availability.IsMember() {
 			c.recordLoss(p)

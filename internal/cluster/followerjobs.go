@@ -36,7 +36,8 @@ func (c *Core) hasJobOnPeer(app *application) bool {
 func (c *Core) isLeftToPeer(l loss) bool {
 	isRecent := c.now.Sub(l.at) < tickPeriod
 	willStart := func(n *node) bool { return n != c.self && n.plansStartOf(l.proc) }
-	return isRecent && c.hasJobOnPeer(l.proc.app) || slices.ContainsFunc(c.runningNodes(), willStart)
+	mayYetPublishStart := isRecent && c.hasJobOnPeer(l.proc.app)
+	return mayYetPublishStart || slices.ContainsFunc(c.runningNodes(), willStart)
 }
 
 // plansStartOf reports whether a job of the node has yet to start the process.

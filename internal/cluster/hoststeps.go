@@ -176,7 +176,10 @@ func (c *Core) planRepeatedSteps(j *job, cause Cause) {
 	isResumed := c.hasInterruptedSequence(j.app)
 	steps := matching(j.app.procs, func(p *proc) bool {
 		isAwaited := isResumed && p.state.IsRunning()
-		return p.isStep() && !c.isStoppedByUser(p) && (c.isDone(p) || isAwaited)
+		if !p.isStep() || c.isStoppedByUser(p) {
+			return false
+		}
+		return c.isDone(p) || isAwaited
 	})
 	if len(steps) == 0 || !c.isStarted(j.app) {
 		return

@@ -192,8 +192,8 @@ func (s *sequencer) pop(mayOvertake func(*job) bool) []*job {
 		return nil
 	}
 	stays := func(j *job) bool {
-		return len(s.current) > 0 && s.lowFirst && !mayOvertake(j) ||
-			slices.ContainsFunc(s.current, func(other *job) bool { return other.app == j.app })
+		awaitsItsTurn := len(s.current) > 0 && s.lowFirst && !mayOvertake(j)
+		return awaitsItsTurn || slices.ContainsFunc(s.current, func(other *job) bool { return other.app == j.app })
 	}
 	order := sortedKeys(s.planned)
 	if !s.lowFirst {

@@ -63,7 +63,8 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	case MissingNotStarted, MissingStopped:
 		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || app.isChanging() || v.isUpdating(app)
 	case MissingBlocked:
-		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || !p.deferred && app.isChanging()
+		awaitsChange := func() bool { return !p.deferred && app.isChanging() }
+		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || awaitsChange()
 	default:
 		m.Repairing = v.isRepairing(p)
 	}

@@ -45,7 +45,8 @@ func (c *Core) resolveNickConflict(n *node, r *Report) bool {
 		return true
 	}
 	m := c.nodes[i]
-	configured := !m.isDiscovered && (m != c.self || len(c.cfg.Instances) > 1)
+	isOnlyEntry := m == c.self && len(c.cfg.Instances) <= 1
+	configured := !m.isDiscovered && !isOnlyEntry
 	switch {
 	case m.canBeForgotten():
 		c.forgetNode(m)

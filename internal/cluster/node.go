@@ -26,8 +26,8 @@ const (
 	// begins as soon as gossip sees the peer.
 	contactNormal contactState = iota
 	// contactUnresponsive means that the local node has stopped waiting for the peer: its Report or its ticks timed
-	// out, it is deaf, or another node has its nick. The peer stays STOPPED until a Report arrives, even if gossip loses the peer
-	// and finds it again.
+	// out, it is deaf, or another node has its nick. The peer stays STOPPED until a Report arrives, even if gossip
+	// loses the peer and finds it again.
 	contactUnresponsive
 	// contactRejected means that the peer failed the handshake and is ISOLATED. The state ends when gossip loses the
 	// peer, because its next run may be configured correctly.
@@ -278,7 +278,8 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	c.noteTopologyChange()
 	c.self.setModes(c.self.modes.with(n.id.Identifier, s))
 	c.postponeObservations()
-	if n != c.self && (s == InstanceStopped || s == InstanceIsolated) {
+	isDisconnected := s == InstanceStopped || s == InstanceIsolated
+	if n != c.self && isDisconnected {
 		n.setModes(Modes{})
 		n.epoch = ""
 		n.seq = 0
@@ -420,8 +421,9 @@ func (c *Core) retireFailedNodes() []*node {
 		forget := n.availability == Gone && n.isDiscovered && !n.isRevoked
 		// auto_fence depends on the local cluster state. Supvisors uses the Master's state, which is unknown if
 		// the lost node was the Master.
-		fence := n.isRevoked || n.modes.Instances[c.cfg.Self] == InstanceIsolated ||
-			c.cfg.AutoFence && c.state().isWorking() && !c.hasLeft(n) && n.nickOwner == nil
+		isAutoFenced := c.cfg.AutoFence && c.state().isWorking() && !c.hasLeft(n) && n.nickOwner == nil
+		hasIsolatedUs := n.modes.Instances[c.cfg.Self] == InstanceIsolated
+		fence := n.isRevoked || hasIsolatedUs || isAutoFenced
 		state := InstanceStopped
 		if fence {
 			state = InstanceIsolated

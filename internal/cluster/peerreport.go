@@ -140,7 +140,10 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		c.watchDeafNode(n, &ev.Delta)
 		return
 	}
-	if n == nil || n == c.self || n.epoch != ev.Epoch || n.state != InstanceChecked && n.state != InstanceRunning {
+	if n == nil || n == c.self || n.epoch != ev.Epoch {
+		return
+	}
+	if n.state != InstanceChecked && n.state != InstanceRunning {
 		return
 	}
 	if ev.Seq <= n.seq {

@@ -55,8 +55,9 @@ func (c *Core) simulateUndrain(n *node) []Move {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			here := p.infos[n]
-			if p.rules.StartSequence > 0 && len(p.running) == 0 && here != nil && here.Start == 0 &&
-				slices.Contains(n.drain.Held, p.ns.String()) {
+			awaitsSequence := p.rules.StartSequence > 0 && len(p.running) == 0
+			isUnstartedHere := here != nil && here.Start == 0
+			if awaitsSequence && isUnstartedHere && slices.Contains(n.drain.Held, p.ns.String()) {
 				// The error can be ignored: a process that would not start simply produces no Move.
 				_, _, _ = c.requestStartProcesses(StartProcesses{
 					Strategy: app.rules.StartingStrategy,

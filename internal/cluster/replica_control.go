@@ -83,8 +83,11 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 			return nil, fault(NotApplicable,
 				"%s is a spare, which runs only during the deploy, restart or drain that needs it", name)
 		}
-		if p := found[0].view; r.Verb != VerbStop && p.Name == name && p.IsManualTask && len(p.Replicas)+len(p.Lingering) == 0 {
-			return nil, fault(NotApplicable, "the manual task %s has no replica to run: scale it up, or undrain a node", name)
+		p := found[0].view
+		isTaskWithoutReplica := p.IsManualTask && len(p.Replicas)+len(p.Lingering) == 0
+		if r.Verb != VerbStop && p.Name == name && isTaskWithoutReplica {
+			return nil, fault(NotApplicable,
+				"the manual task %s has no replica to run: scale it up, or undrain a node", name)
 		}
 		isNamed[name] = true
 		for _, p := range found {
@@ -308,7 +311,8 @@ func (s *replicaScheduler) mayStillChange(r ReplicaView) bool {
 
 // judge returns the error of the request for one replica, or nil.
 func (ctl *control) judge(before, now ReplicaView) error {
-	isAccepted := !ctl.Wait && (now.Progress == ReplicaChanging || now.awaitsRunReport)
+	isUnderWay := now.Progress == ReplicaChanging || now.awaitsRunReport
+	isAccepted := !ctl.Wait && isUnderWay
 	if ctl.Verb == VerbStop {
 		switch {
 		case now.Progress != ReplicaStopped && !isAccepted:
@@ -318,10 +322,12 @@ func (ctl *control) judge(before, now ReplicaView) error {
 		}
 		return nil
 	}
+	hasMissedRestart := ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted
+	isStuck := now.Progress == ReplicaStuck
 	switch {
-	case ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted && (ctl.InTurn || now.Progress == ReplicaStuck),
-		now.Progress == ReplicaStuck && now.Gate().HasFailed && !isAccepted,
-		now.Progress == ReplicaStuck && ctl.restart != nil && ctl.restart.hasFailedSoak(now):
+	case hasMissedRestart && (ctl.InTurn || isStuck),
+		isStuck && now.Gate().HasFailed && !isAccepted,
+		isStuck && ctl.restart != nil && ctl.restart.hasFailedSoak(now):
 		return fault(StillRunning, "%s: %s", now.Name, now.Reason)
 	case now.Progress != ReplicaReady && !now.HasSucceeded && !isAccepted:
 		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)

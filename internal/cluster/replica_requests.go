@@ -153,8 +153,10 @@ func (s *replicaScheduler) advanceRequests() {
 			r.deadline = deadline
 		}
 		isSaving, storageErr := s.settings.judgeStorage(r.records, s.settings.nodesWithout(r.records))
-		continues := (state.isWaiting || isSaving) && r.deadline.After(s.core.currentTime()) && s.state() != Final
-		if !r.isDetached && (!continues || r.repliesEarly && !isSaving) {
+		isUnfinished := state.isWaiting || isSaving
+		continues := isUnfinished && r.deadline.After(s.core.currentTime()) && s.state() != Final
+		mayReplyEarly := r.repliesEarly && !isSaving
+		if !r.isDetached && (!continues || mayReplyEarly) {
 			r.isDetached = true
 			s.core.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(storageErr, state.err)})
 		}

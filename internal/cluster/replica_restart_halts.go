@@ -21,7 +21,10 @@ func (r *replicaRestart) storeHalts() {
 	}
 	var records []settings.Record
 	for _, t := range r.trials {
-		if r.scheduler.layoutOf(t.program) != nil && !t.hasPassed && (t.failure != "" || r.hasBadChild(t.program)) {
+		if r.scheduler.layoutOf(t.program) == nil || t.hasPassed {
+			continue
+		}
+		if t.failure != "" || r.hasBadChild(t.program) {
 			records = append(records, t.Record(t.program.Group, t.program.Process))
 		}
 	}
@@ -35,7 +38,8 @@ func (r *replicaRestart) hasBadChild(program process.Namespec) bool {
 			continue
 		}
 		isSick := t.view.IsUnhealthy() || t.view.CheckFailure != "" || t.hasFailedGate()
-		if isSick || t.hasCrashed || t.hasFailedStart && !t.view.runsWell() {
+		stillFailsToStart := t.hasFailedStart && !t.view.runsWell()
+		if isSick || t.hasCrashed || stillFailsToStart {
 			return true
 		}
 	}
@@ -59,7 +63,8 @@ func (s *replicaScheduler) reviewHalt(l *layout) {
 	}
 	stored, _ := current.Get(settings.HaltKey(l.name.Group, l.name.Process))
 	works, isReplaced := l.view.assessAfterHalt(halt, stored.Clock)
-	if !works || halt.FailsVisitors && !isReplaced { // A process with bad responses still looks healthy.
+	mayStillFailVisitors := halt.FailsVisitors && !isReplaced // A process with bad responses still looks healthy.
+	if !works || mayStillFailVisitors {
 		l.worksSince = noDeadline
 		return
 	}

@@ -23,7 +23,10 @@ func (s *replicaScheduler) isRestartProgressing(l *layout, replicas []ReplicaVie
 		if r.IsStopped || r.Progress == ReplicaReady {
 			continue
 		}
-		if !r.isOnItsWay() || !isWhole && !s.isClaimedByCommand(r.Name) {
+		if !r.isOnItsWay() {
+			return false
+		}
+		if !isWhole && !s.isClaimedByCommand(r.Name) {
 			return false
 		}
 		isProgressing = true

@@ -183,8 +183,8 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	}
 	if l.isOnEachNode() && len(l.replicas) == 0 && !l.isDrainedEverywhere() {
 		r := &replica{name: l.options.ReplicaName(l.name.Process, 0), request: s.lastRequest(l.name, 0, nil)}
-		r.isStopped = r.request.Value == settings.Stopped || r.request.Value == "" && l.options.BeginsStopped ||
-			l.isManualTask
+		isStoppedByDefault := r.request.Value == "" && l.options.BeginsStopped
+		r.isStopped = r.request.Value == settings.Stopped || isStoppedByDefault || l.isManualTask
 		v.Replicas = []ReplicaView{s.buildReplicaView(l, r)}
 	}
 	for _, h := range surplus {

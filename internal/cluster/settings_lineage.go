@@ -79,7 +79,8 @@ func (s *settingsStore) bestLineage() *node {
 		}
 		// The settings of a standalone daemon must not apply to programs that the Master has of its own. But an earlier
 		// release would delete its secrets if it had to follow.
-		wouldLoseSecrets := n.settings.standing == nil && slices.ContainsFunc(n.settings.stored.All(), settings.Record.HasSecret)
+		wouldLoseSecrets := n.settings.standing == nil &&
+			slices.ContainsFunc(n.settings.stored.All(), settings.Record.HasSecret)
 		if lineage.IsStandalone && s.replicas.offersPrograms() && !wouldLoseSecrets && s.rankOf(best) == noLineageRank {
 			continue
 		}

@@ -43,8 +43,14 @@ func (c *Core) setShutdown(n *node, e *NodeShutdown) {
 // endsWithNode reports whether a change means that a process went down because its node is shutting down. The
 // cluster repairs such a process as if the node had been lost.
 func (n *node) endsWithNode(before, info *ProcessInfo) bool {
-	return n.shutdown != nil && !info.State.IsRunning() && !info.isRestarting() &&
-		(before.isRestarting() || before.State.IsRunning() && (info.EndsWithNode || info.crashed()))
+	if n.shutdown == nil || info.State.IsRunning() || info.isRestarting() {
+		return false
+	}
+	if before.isRestarting() { // The shutdown has cut the restart short.
+		return true
+	}
+	isInvoluntary := info.EndsWithNode || info.crashed()
+	return before.State.IsRunning() && isInvoluntary
 }
 
 // processDelta returns the Delta that publishes a change of a local process. Stops during a shutdown use

@@ -82,7 +82,8 @@ func (j *job) planProcess(p *proc, position int, cause Cause) *command {
 func (j *job) awaitPredecessors(cause Cause) {
 	last := firstKey(j.planned, false)
 	for _, p := range j.app.sequencedProcs() {
-		isOnItsWay := p.state.IsRunning() && (p.state != process.Running || p.rules.WaitExit)
+		hasFinishedStart := p.state == process.Running && !p.rules.WaitExit
+		isOnItsWay := p.state.IsRunning() && !hasFinishedStart
 		if isOnItsWay && p.rules.StartSequence < last {
 			j.planProcess(p, p.rules.StartSequence, cause)
 		}
@@ -158,7 +159,8 @@ func (c *Core) startGroup(j *job, group []*command) {
 		}
 		j.recordStepRun(cmd)
 		obeysUserStop := cmd.cause.Kind != ByRequest && !cmd.isPreparation
-		if p.state == process.Stopping || obeysUserStop && c.isStoppedByUser(p) {
+		staysStopped := obeysUserStop && c.isStoppedByUser(p)
+		if p.state == process.Stopping || staysStopped {
 			continue
 		}
 		if cmd.isBlockedByFreeze() {
@@ -169,7 +171,10 @@ func (c *Core) startGroup(j *job, group []*command) {
 			cmd.node = c.updatedNode(cmd)
 		}
 		n, rejected := c.placeStart(j, cmd)
-		if c.isNeedlessPreparation(cmd, n) || n != nil && c.awaitsPreparation(j, cmd, n) {
+		if c.isNeedlessPreparation(cmd, n) {
+			continue
+		}
+		if n != nil && c.awaitsPreparation(j, cmd, n) {
 			continue
 		}
 		if n != nil && !c.acquireOrderSlot(cmd, n) {

@@ -54,7 +54,8 @@ func (c *Core) resumeQueuedCommands() {
 	// without a lookup in freeSlots.
 	var full *node
 	next := func(cmd *command) bool {
-		if !cmd.isQueued || c.awaitsNewTerm(cmd) || full != nil && cmd.node == full {
+		isForFullNode := full != nil && cmd.node == full
+		if !cmd.isQueued || c.awaitsNewTerm(cmd) || isForFullNode {
 			return false
 		}
 		if _, known := freeSlots[cmd.node]; !known {

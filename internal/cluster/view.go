@@ -319,7 +319,8 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 		}
 	}
 	// This equals c.isDesired(p), which would visit all nodes twice more.
-	v.Desired = intent.wantsRun() && !v.isDone && (!mayBeDisabled || !c.isDisabled(p))
+	isDisabled := func() bool { return mayBeDisabled && c.isDisabled(p) }
+	v.Desired = intent.wantsRun() && !v.isDone && !isDisabled()
 	return v
 }
 

@@ -34,7 +34,8 @@ func (v *View) HasCurrentVersion(app, nick string) bool {
 		n := v.Instance(o.Identifier)
 		return n != nil && n.Nick == nick && !o.IsOutdated
 	}
-	return !slices.ContainsFunc(v.ProgramsOf(app), func(p *ProgramView) bool { return !slices.ContainsFunc(p.Offers, isCurrent) })
+	lacksCurrentOffer := func(p *ProgramView) bool { return !slices.ContainsFunc(p.Offers, isCurrent) }
+	return !slices.ContainsFunc(v.ProgramsOf(app), lacksCurrentOffer)
 }
 
 // ChooseDataNode returns the nick of the data node of an app. If the app has none, it chooses among the eligible

@@ -120,7 +120,8 @@ func (c *Core) updateVoters() {
 	}
 	if c.now.Sub(c.topologyChangedAt) >= disagreementTimeout+c.grace() {
 		// The Master that does not hear all nodes is replaced, but the preference lasts until the topology changes.
-		prefersHubs := c.mustReachAll() || c.hasChosenVoters && c.prefersHubs || c.isMasterPartlyDeaf()
+		keepsPreference := c.hasChosenVoters && c.prefersHubs
+		prefersHubs := c.mustReachAll() || keepsPreference || c.isMasterPartlyDeaf()
 		if !c.hasChosenVoters || prefersHubs != c.prefersHubs {
 			c.hasChosenVoters = true
 			c.prefersHubs = prefersHubs
@@ -374,8 +375,10 @@ func (c *Core) mustDeferElection() bool {
 		if n.rejectsUs {
 			rejecting++
 		}
-		first = first && (n.receivesUs || c.self.id.Nick < n.id.Nick)
+		precedesPeer := n.receivesUs || c.self.id.Nick < n.id.Nick
+		first = first && precedesPeer
 	}
 	reachable := len(c.runningNodes())
-	return rejecting >= reachable || reachable == 1 && !first
+	yieldsToPeer := reachable == 1 && !first
+	return rejecting >= reachable || yieldsToPeer
 }

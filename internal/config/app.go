@@ -114,10 +114,12 @@ func (a *App) options(*section) []option {
 			"whether deploy leaves out the files that Git ignores; if not set, deploy uploads and names them",
 			&a.Gitignore, parseGitignoreMode).withoutDefault().open(),
 		newOption("disposable", "var/,*.bak",
-			"up to 1000 patterns, as in exclude, of files that the app writes and that you can afford to lose; ~/ stands for HOME",
+			"up to 1000 patterns, as in exclude, of files that the app writes "+
+				"and that you can afford to lose; ~/ stands for HOME",
 			&a.Disposable, parseValidPatterns).withoutDefault().open(),
 		newOption(WrittenFilesKey, "warn",
-			"refuse or warn: what a command does if it would leave a written file behind; a database always causes a refusal",
+			"refuse or warn: what a command does if it would leave a written file behind; "+
+				"a database always causes a refusal",
 			&a.WrittenFiles, parseWrittenFilesMode).open(),
 		newOption("sticky", "auto",
 			"whether the app runs only on the node that has its data; with auto, a SQLite database makes it so, "+

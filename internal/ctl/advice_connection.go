@@ -61,10 +61,11 @@ func urlHint(text string) string {
 		_, err := strconv.ParseUint(text, 10, 16)
 		return err == nil
 	}
+	looksLikePath := strings.Contains(text, "/") || strings.HasSuffix(text, ".sock")
 	switch {
 	case strings.Contains(text, "@"):
 		return forms
-	case !hasPort && (strings.Contains(text, "/") || strings.HasSuffix(text, ".sock")):
+	case !hasPort && looksLikePath:
 		return "Add unix:// before the path of a socket: unix://" + text
 	case host != "" && isNumber(port):
 		return "Add http:// before the address: http://" + text
@@ -99,7 +100,8 @@ func (c *control) connectionHint(err error) string {
 	case dialError(err) == nil, errors.Is(err, syscall.EACCES):
 		return ""
 	case c.isOnSocket():
-		return "No daemon listens on this socket. Start the daemon, or compare the path with file= in its [unix_http_server]."
+		return "No daemon listens on this socket. " +
+			"Start the daemon, or compare the path with file= in its [unix_http_server]."
 	case isConnectionRefused(err):
 		return "No daemon listens on this port. Start the daemon, or " + checkPort
 	}
@@ -118,7 +120,8 @@ func (c *control) addressOriginHint() string {
 // isForeignServer reports whether a request has failed as it does on the port of another service.
 func isForeignServer(err error) bool {
 	status, ok := errors.AsType[*rpc.StatusError](err)
-	return isMissingRoute(err) || ok && status.Code == http.StatusMethodNotAllowed
+	refusesMethod := ok && status.Code == http.StatusMethodNotAllowed
+	return isMissingRoute(err) || refusesMethod
 }
 
 // loginHint returns the next step after the server has refused a request for its login.
@@ -128,7 +131,8 @@ func (c *control) loginHint() string {
 		section = "[unix_http_server]"
 	}
 	address, err := url.Parse(c.serverURL)
-	if c.username != "" || err == nil && address.User != nil {
+	hasLoginInURL := err == nil && address.User != nil
+	if c.username != "" || hasLoginInURL {
 		return "The user name or the password is wrong. Compare them with " + section + " or [user:NAME] of the daemon."
 	}
 	return "Log in with -u USER -p PASSWORD or with --token-file FILE, or set username and password in [supervisorctl]."

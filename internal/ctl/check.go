@@ -17,9 +17,11 @@ const (
 // checkSupervisor reports whether the server responds with the expected version of Supervisor's API.
 func checkSupervisor(ctx context.Context, c *control) (bool, error) {
 	return c.checkServer(ctx, "supervisor.getVersion", apiVersion, "", "Sorry, this version of supervisorctl",
-		"Sorry, supervisord responded but did not recognize the supervisor namespace commands that supervisorctl uses to control it.  "+
+		"Sorry, supervisord responded but did not recognize the supervisor namespace commands "+
+			"that supervisorctl uses to control it.  "+
 
-			"Please check that the [rpcinterface:supervisor] section is enabled in the configuration file (see sample.conf).")
+			"Please check that the [rpcinterface:supervisor] section is enabled "+
+			"in the configuration file (see sample.conf).")
 }
 
 // checkForStatus is like checkSupervisor, but a failure sets the exit status that the LSB standard prescribes
@@ -46,7 +48,8 @@ func checkDaemon(ctx context.Context, c *control) (bool, error) {
 func checkSupvisors(ctx context.Context, c *control) (bool, error) {
 	return c.checkServer(ctx, "supvisors.get_api_version", supvisorsVersion, "ERROR: ",
 		"ERROR: this version of supvisorsctl",
-		"ERROR: supervisord responded but did not recognize the supvisors namespace commands that supervisorstl uses to control it. "+
+		"ERROR: supervisord responded but did not recognize the supvisors namespace commands "+
+			"that supervisorstl uses to control it. "+
 			"Please check that the [rpcinterface:supvisors] section is enabled in the configuration file.")
 }
 

@@ -59,7 +59,8 @@ func findDataVerb(word string) *command {
 			example:   "shop shop.tar.gz",
 			flags: []flag{
 				to, state,
-				{long: "force", kind: rpc.Boolean, description: "accept the archive of another app, or one with an unknown state directory"},
+				{long: "force", kind: rpc.Boolean,
+					description: "accept the archive of another app, or one with an unknown state directory"},
 				{long: "older", kind: rpc.Boolean, description: "use the older copy instead of the newest"},
 				{long: "empty", kind: rpc.Boolean, description: "start the app without any data"},
 				yesFlag, outputFlag,

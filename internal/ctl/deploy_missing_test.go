@@ -53,7 +53,8 @@ func TestDeployNamesMissingContent(t *testing.T) {
 			if isRefused := got.exit != 0; isRefused != (test.want == refusal) {
 				t.Errorf("the status is wrong: %+v", got)
 			}
-			if !strings.Contains(got.out+got.errOut, test.want) || test.want == "" && got.errOut != "" {
+			hasUnwantedMessage := test.want == "" && got.errOut != ""
+			if !strings.Contains(got.out+got.errOut, test.want) || hasUnwantedMessage {
 				t.Errorf("got %+v, want the message %q", got, test.want)
 			}
 		})

@@ -158,7 +158,8 @@ var (
 		{long: "stderr", kind: rpc.Boolean, description: "show only standard error"},
 		{long: "follow", short: "f", kind: rpc.Boolean, description: "keep printing new lines"},
 		{long: "time", short: "t", kind: rpc.Boolean, isLocal: true, description: "print the time of each line"},
-		{long: "no-prefix", kind: rpc.Boolean, isLocal: true, description: "omit the node and process names before each line"},
+		{long: "no-prefix", kind: rpc.Boolean, isLocal: true,
+			description: "omit the node and process names before each line"},
 		sinceFlag, untilFlag, utcFlag}
 )
 

@@ -78,7 +78,8 @@ func serveMCP(ctx context.Context, c *control, in *invocation) error {
 	isStandalone := isFault(err, rpc.UnknownMethod)
 	cancel()
 	isOffered := func(cmd *command) bool {
-		return cmd.tool.isReadOnly || cmd.tool.isAction && in.isSet("allow-actions")
+		isAllowedAction := cmd.tool.isAction && in.isSet("allow-actions")
+		return cmd.tool.isReadOnly || isAllowedAction
 	}
 	var tools []mcp.Tool
 	for _, name := range c.commands.names(isOffered) {

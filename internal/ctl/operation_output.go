@@ -61,7 +61,8 @@ var signalFaults = map[int]string{
 
 // printEvent prints an event of an operation, and updates the exit status.
 func printEvent(c *control, e ops.Event) error {
-	if e.IsFailure() && isFailedStart(e.Status) && (e.Verb == ops.Start || e.Kind == ops.EventRejected) {
+	mayBeAboutStart := e.Verb == ops.Start || e.Kind == ops.EventRejected
+	if e.IsFailure() && isFailedStart(e.Status) && mayBeAboutStart {
 		name, _, _ := strings.Cut(e.Name, " ") // The node of a replica may follow its name.
 		c.advice.recordFailedStart(name)
 	}

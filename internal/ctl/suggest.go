@@ -57,13 +57,16 @@ func isConnectionFlag(word string) bool {
 // suggestNames suggests a valid name for each unknown one among the arguments of a command.
 func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	words, kind := in.nameArguments()
-	if len(words) == 0 || c.hidesAdvice && in.family != familyNative {
+	hidesSuggestions := c.hidesAdvice && in.family != familyNative
+	if len(words) == 0 || hidesSuggestions {
 		return
 	}
 	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
 	defer cancel()
 	known := c.listNames(ctx, kind)
-	readsFiles := (kind == argProcess || kind == argGroup) && (!c.hidesAdvice || in.name == "why")
+	takesProcessOrGroup := kind == argProcess || kind == argGroup
+	mayExplain := !c.hidesAdvice || in.name == "why"
+	readsFiles := takesProcessOrGroup && mayExplain
 	for _, word := range words {
 		if group, _, ok := strings.Cut(word, ":"); ok && kind == argGroup && known.names[group] && !c.hidesAdvice {
 			c.advisef("%s: %s takes only the name of the group: %s", word, in.name, group)
@@ -74,7 +77,8 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 			continue
 		}
 		// If a native command gets the name of a group, the daemon or the command has already printed a hint.
-		isExplained := c.explainedNames[word] || in.family == familyNative && known.groups[word]
+		hasGroupHint := in.family == familyNative && known.groups[word]
+		isExplained := c.explainedNames[word] || hasGroupHint
 		switch hint := known.hintFor(word); {
 		case isExplained:
 		case hint != "":

@@ -209,7 +209,8 @@ func (e *chownError) Error() string {
 	if u, err := user.LookupId(name); err == nil {
 		name = u.Username
 	}
-	return fmt.Sprintf(`Not permitted to chown %s to uid/gid (%d, %d); adjust "sockchown" value in config file or on command line `+
+	return fmt.Sprintf(`Not permitted to chown %s to uid/gid (%d, %d); `+
+		`adjust "sockchown" value in config file or on command line `+
 		`to values that the current user (%s) can successfully chown`, e.u.Path, e.u.UID, e.u.GID, name)
 }
 

@@ -67,7 +67,10 @@ func (s *step) handleLeaseChecked(response LeaseChecked) error {
 		s.setMissing("", "", "")
 		s.m.BlockedBy = ""
 		if s.m.Cause.Kind == caller.ReasonNoLease { // The reason for the stop is no longer true.
-			s.m.Cause = Cause{Why: "started again after a stop for lack of a lease (ownership_lease)", Kind: caller.ReasonNewLease}
+			s.m.Cause = Cause{
+				Why:  "started again after a stop for lack of a lease (ownership_lease)",
+				Kind: caller.ReasonNewLease,
+			}
 		}
 		s.claimAddresses()
 	default:

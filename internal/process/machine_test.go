@@ -348,7 +348,8 @@ func TestStories(t *testing.T) {
 		{"no signal before there is a child", nil, []any{DoStart{}, DoSignal{syscall.SIGHUP}}, Starting,
 			`refused: not running`},
 		{"no exit before there is a child", nil, []any{DoStart{}, exit(0)}, Starting,
-			`ERROR+4 "stray event process.ChildExited{Status:0x0, Why:\"\", Ago:0, IsFenced:false} for 'p' in state STARTING"`},
+			`ERROR+4 "stray event process.ChildExited{Status:0x0, Why:\"\", Ago:0, IsFenced:false} ` +
+				`for 'p' in state STARTING"`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

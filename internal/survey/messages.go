@@ -50,7 +50,8 @@ func (s Survey) describeProblem(c Command, findings []Finding) string {
 	case c == Drain:
 		return fmt.Sprintf("%s has written %s on %s, which other nodes do not have", s.App, files, s.Node)
 	case !c.SwitchesVersion() && findings[0].Kind == WrittenSQLite:
-		return fmt.Sprintf("%s has written %s on %s, which is missing from its saves, copies and moves", s.App, files, s.Node)
+		return fmt.Sprintf("%s has written %s on %s, which is missing from its saves, copies and moves",
+			s.App, files, s.Node)
 	case !c.SwitchesVersion():
 		return fmt.Sprintf("%s has written files outside its data, which stay behind in %q on %s", s.App,
 			listPaths(findings), s.Node)
@@ -69,8 +70,9 @@ func (s Survey) advise(c Command, a Action, f Finding) string {
 		move = "deploy with both nodes in nodes=, and " + move
 	}
 	remedy := f.Remedy
+	movesApp := c == Drain || c == Relocate || c == DataMove
 	switch {
-	case a == Warn && (c == Drain || c == Relocate || c == DataMove): // The app moves before the user can act.
+	case a == Warn && movesApp: // The app moves before the user can act.
 		return "copy the files that the app needs to its new node, and keep such files in a shared path of a sticky app"
 	case remedy != "":
 	case f.Place == InData && s.HasOtherNodes: // data move would set this node's data aside.

@@ -51,7 +51,8 @@ func main() {
 	readErr := r.read(out)
 	waitErr := cmd.Wait()
 	_, exitedNonzero := errors.AsType[*exec.ExitError](waitErr)
-	if waitErr != nil && !exitedNonzero || readErr != nil {
+	hasWaitFailed := waitErr != nil && !exitedNonzero
+	if hasWaitFailed || readErr != nil {
 		log.Fatal(errors.Join(readErr, waitErr))
 	}
 	r.printSummary(time.Since(start))

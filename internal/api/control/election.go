@@ -83,7 +83,8 @@ func (o *operation) awaitLocations(ctx context.Context, verb ops.Verb, words []s
 		return l.Doubt != "" && slices.ContainsFunc(words, func(word string) bool {
 			isGroupRestart := verb == ops.Restart && IsSelection(word)
 			isLocalStop := verb == ops.Stop && word == "all"
-			return Selects(word, shortName(l.Group, l.Name)) && !isLocalStop && (len(l.Running) == 0 || isGroupRestart)
+			isAffected := len(l.Running) == 0 || isGroupRestart
+			return Selects(word, shortName(l.Group, l.Name)) && !isLocalStop && isAffected
 		})
 	}
 	if o.node != "" || len(o.locations.Names(needsMaster)) == 0 {

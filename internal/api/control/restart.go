@@ -34,7 +34,9 @@ func (o *operation) restart(ctx context.Context, names []string) error {
 		}
 	}
 	// Supervisor's client tries the start even if the stop has failed, but its web page does not.
-	if o.hasFailed && (o.request.IsRolling || o.request.IsLocal) && len(names) == 1 && !IsSelection(names[0]) {
+	endsAtFailure := o.request.IsRolling || o.request.IsLocal
+	isOneProcess := len(names) == 1 && !IsSelection(names[0])
+	if o.hasFailed && endsAtFailure && isOneProcess {
 		return nil
 	}
 	if o.restarted == nil {

@@ -18,7 +18,8 @@ func TestDescribeTurns(t *testing.T) {
 	web := &Program{Group: "shop", Name: "web"}
 	before := []Replica{{Name: "web_0", PID: 10, Program: web}, {Name: "web_1", PID: 11, Program: web}}
 	for state, want := range map[string]string{
-		"RUNNING":  "1 of 2 replicas have restarted; the next one waits until enough replicas serve (max_unavailable) and no update lock is held",
+		"RUNNING": "1 of 2 replicas have restarted; " +
+			"the next one waits until enough replicas serve (max_unavailable) and no update lock is held",
 		"STARTING": "1 of 2 replicas have restarted; web_1 gets no answer",
 		"STOPPING": "1 of 2 replicas have restarted; shop:web_1 is STOPPING (it is stopping on n1)",
 	} {

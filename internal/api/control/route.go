@@ -35,6 +35,7 @@ func (o *operation) routeOf(a action, name string) route {
 	isClusterWide := o.request.UsesMaster && !o.isOnOneNode()
 	// A local restart does not stop a process that it is not allowed to start again.
 	isPlainStop := !a.startsProcess && !(a.precedesStart && o.request.IsLocal)
+	mayFollow := a.followsProcess && !a.isConfined && !o.isOnOneNode()
 	switch {
 	case !isManaged, o.isOnOneNode() && isPlainStop:
 	case a.startsProcess && len(movedTo) > 0:
@@ -44,7 +45,7 @@ func (o *operation) routeOf(a action, name string) route {
 	case isClusterWide && len(l.Running) == 0 && a.startsProcess && l.Doubt == "":
 		r.viaMaster = true
 	case slices.Contains(l.Running, here):
-	case len(l.Running) > 0 && (!a.followsProcess || a.isConfined || o.isOnOneNode()):
+	case len(l.Running) > 0 && !mayFollow:
 		r.rejection = "already running on " + nodes
 		r.isOptional = true
 	case len(l.Running) == 1:

@@ -53,7 +53,8 @@ func (o NodesOption) String() string {
 // cannot report them, because no node offers them. v may be nil.
 func AppsWithoutNode(cfg *config.Config, v *cluster.View) (found []Problem) {
 	for _, o := range NodesOptions(cfg) {
-		if o.App() == "" || o.Section != "app:"+o.App() && config.ProgramOf(o.Section) == "" {
+		isAppOrProgram := o.Section == "app:"+o.App() || config.ProgramOf(o.Section) != ""
+		if o.App() == "" || !isAppOrProgram {
 			continue
 		}
 		if app, isHere := cfg.App(o.App()); isHere && !slices.Contains(app.OtherSections, o.Section) {

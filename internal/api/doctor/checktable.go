@@ -283,7 +283,8 @@ var checkTable = []struct {
 		},
 		{
 			Check: Data,
-			Meaning: "An app has a database outside its shared paths, data of it was set aside, or its data node is missing. " +
+			Meaning: "An app has a database outside its shared paths, data of it was set aside, " +
+				"or its data node is missing. " +
 				"Until a node has first heard from the data node, this is only a warning, for up to 2 minutes.",
 			Remedy: "Follow the hint. See [local data](../apps/local-data.md).",
 		},

@@ -224,7 +224,8 @@ func (in *incident) describe() Problem {
 	if was, isKnown := in.facts.findPrevious(p); isKnown && (was.Check == Leak) == (p.Check == Leak) {
 		p.Since = timespec.Earlier(p.Since, was.Since)
 		// A failing replica is not FATAL while another node tries it, which is no improvement.
-		isStillMissing := p.Check == Degraded || p.Check == Unstable && in.program != nil && in.program.IsDegraded()
+		isUnstableAndDegraded := p.Check == Unstable && in.program != nil && in.program.IsDegraded()
+		isStillMissing := p.Check == Degraded || isUnstableAndDegraded
 		if was.Severity == Error && isStillMissing && len(in.symptoms) > 0 {
 			p.Severity = Error
 		}
@@ -255,7 +256,8 @@ func (in *incident) explains(s Symptom, p Problem) bool {
 	case Degraded:
 		return !s.isAboutMemory() && s.Last.Add(probation).After(p.Since)
 	}
-	return !s.isAboutMemory() || s.Kind == SymptomMemoryLimit && in.facts.Now.Sub(s.Last) < seriesGap
+	hasJustHitLimit := s.Kind == SymptomMemoryLimit && in.facts.Now.Sub(s.Last) < seriesGap
+	return !s.isAboutMemory() || hasJustHitLimit
 }
 
 // findLastSymptom returns the last failure. A report is stored a moment after its crash, so until then a crash with the

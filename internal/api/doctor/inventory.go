@@ -88,7 +88,10 @@ func (inv inventory) mayBeStereotype(name string) bool {
 // mayAllow reports whether an identifiers rule may allow a node.
 func (inv inventory) mayAllow(ids rules.Identifiers, n inventoryNode) bool {
 	return ids.All || slices.ContainsFunc(ids.Names, func(name string) bool {
-		return n.isCalled(name) || slices.Contains(n.Stereotypes, name) || !n.isKnown && inv.mayBeStereotype(name)
+		if n.isCalled(name) || slices.Contains(n.Stereotypes, name) {
+			return true
+		}
+		return !n.isKnown && inv.mayBeStereotype(name)
 	})
 }
 

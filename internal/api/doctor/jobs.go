@@ -203,11 +203,12 @@ func (c *JobClocks) Observe(change *process.RunChanged, now time.Time) {
 		Severity: Warning,
 		Check:    Clock,
 		Instance: "jobs",
-		Problem:  fmt.Sprintf("a clock was %v ahead, so jobs such as %s may have run early or twice", change.ClockError, name),
-		Hint:     "check their results, and synchronize the clocks of all hosts, for example with NTP",
-		Command:  "supervisorctl history " + name,
-		Since:    now,
-		Until:    now.Add(clockWarningPeriod),
+		Problem: fmt.Sprintf("a clock was %v ahead, so jobs such as %s may have run early or twice",
+			change.ClockError, name),
+		Hint:    "check their results, and synchronize the clocks of all hosts, for example with NTP",
+		Command: "supervisorctl history " + name,
+		Since:   now,
+		Until:   now.Add(clockWarningPeriod),
 	}
 }
 

@@ -15,7 +15,8 @@ func mixedSecrets(v *cluster.View) (found []Problem) {
 		isRestarting := slices.ContainsFunc(v.Settings.Restarts(p.Name.Group, p.Name.Process),
 			func(r settings.Record) bool { return r.Kind == settings.Restarting })
 		hasHalted := len(v.Settings.RejectedSecrets(p.Name.Group, p.Name.Process)) > 0
-		if isRestarting || hasHalted || p.IsRollingOut || p.IsDegraded() || p.Unhealthy > 0 {
+		hasProblem := hasHalted || p.IsDegraded() || p.Unhealthy > 0
+		if isRestarting || p.IsRollingOut || hasProblem {
 			continue // The replicas are about to change, or the program has a problem that names a suspect secret.
 		}
 		expected := expectedSecretsClock(v, p)
@@ -26,7 +27,8 @@ func mixedSecrets(v *cluster.View) (found []Problem) {
 				Name:     p.Name.String(),
 				App:      p.Name.Group,
 				Check:    Replicas,
-				Problem: fmt.Sprintf("%d of %d replicas started before a change of secrets that other replicas of the app use",
+				Problem: fmt.Sprintf(
+					"%d of %d replicas started before a change of secrets that other replicas of the app use",
 					len(outdated), p.Running),
 				Hint: "if the secrets are correct, apply them with supervisorctl restart --rolling " + p.Name.String(),
 			})

@@ -189,7 +189,8 @@ func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Pro
 	switch {
 	case errors.Is(err, gossip.ErrSignature):
 		p.Check, p.Problem = Secret, fmt.Sprintf("%s and %s have different cluster secrets", i.Nick, self.Nick)
-		p.Hint = "give all nodes the same cluster_secret, or without one the same username and password of [inet_http_server]"
+		p.Hint = "give all nodes the same cluster_secret, " +
+			"or without one the same username and password of [inet_http_server]"
 	case errors.Is(err, gossip.ErrNotConfigured):
 		p.Check, p.Problem = Options, fmt.Sprintf("%s does not know %s", i.Nick, self.Nick)
 		p.Hint = fmt.Sprintf("add %s to supvisors_list on that node, and restart its daemon", self.Nick)

@@ -189,8 +189,8 @@ func stateProblems(
 	for i := range p.Infos {
 		at := &p.Infos[i]
 		isIndependent := !app.Rules.Managed && isNodeRunning(v, at.Identifier)
-		if at != last && !isIndependent && !slices.Contains(p.Running, at.Identifier) ||
-			isPlannedShutdown(v, at.Identifier) {
+		isRelevant := at == last || isIndependent || slices.Contains(p.Running, at.Identifier)
+		if !isRelevant || isPlannedShutdown(v, at.Identifier) {
 			continue
 		}
 		for _, problem := range processProblems(toProcessInfo(at.Info), chooseStartCommand(app, p), now) {

@@ -186,7 +186,8 @@ func (c *command) checkAndConfirm(h *host) error {
 			localAddress(port), port.Port, port.Section)
 	}
 	if apps := h.newcomer.Apps.Names; len(apps) > 0 {
-		fmt.Fprintf(c.out, "Joining shares these apps and their secrets with the whole cluster: %s.\n", strings.Join(apps, ", "))
+		fmt.Fprintf(c.out, "Joining shares these apps and their secrets with the whole cluster: %s.\n",
+			strings.Join(apps, ", "))
 	}
 	for _, warning := range h.localDataWarnings() {
 		fmt.Fprintf(c.out, "Warning: %s.\n", warning)

@@ -140,7 +140,8 @@ func (s *unstableStory) complete(r cluster.Request, copies int) error {
 	s.Run(s.between(0, time.Second))
 	errNoReply := errors.New("the request has no reply")
 	err, mustSend := errNoReply, true
-	for end := s.now + 30*time.Second; s.now < end && (mustSend || err == errNoReply); s.Run(20 * time.Millisecond) {
+	isPending := func() bool { return mustSend || err == errNoReply }
+	for end := s.now + 30*time.Second; s.now < end && isPending(); s.Run(20 * time.Millisecond) {
 		if mustSend && s.server.modes.State == cluster.Operation {
 			err, mustSend = errNoReply, false
 			s.server.requestWithCallback(r, func(reply cluster.Reply) {
@@ -154,7 +155,8 @@ func (s *unstableStory) complete(r cluster.Request, copies int) error {
 	}
 	for _, name := range shopSequence {
 		on := s.nodesRunning(name)
-		if len(on) > copies || len(on) < copies && !s.isLossUnknown(name) {
+		hasKnownLoss := len(on) < copies && !s.isLossUnknown(name)
+		if len(on) > copies || hasKnownLoss {
 			return fmt.Errorf("at %s, %T has succeeded, and %s runs on %v", s.now, r, name, on)
 		}
 	}

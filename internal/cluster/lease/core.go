@@ -322,7 +322,9 @@ func (c *Core) applyRequest(index uint64, q *request) {
 			continue
 		}
 		h, has := c.held[s.Name]
-		if _, wanted := c.wanted[s.Name]; s.Verb == acquire && wanted && !has || h.Token == s.Token {
+		_, wanted := c.wanted[s.Name]
+		isNewlyAcquired := s.Verb == acquire && wanted && !has
+		if isNewlyAcquired || h.Token == s.Token {
 			duration := min(q.Lease, c.wantedDuration())
 			c.held[s.Name] = Held{Token: s.Token, Until: max(h.Until, requestedAt+duration)}
 		}

@@ -28,7 +28,8 @@ func (c *Core) SetMembers(members map[string]Release) {
 	var older []string
 	for nick, release := range members {
 		wasOlder := wasUpgraded || slices.Contains(c.saved.OlderMembers, nick)
-		if release == OlderRelease || release == UnknownRelease && wasOlder {
+		isAssumedOlder := release == UnknownRelease && wasOlder
+		if release == OlderRelease || isAssumedOlder {
 			older = append(older, nick)
 		}
 	}

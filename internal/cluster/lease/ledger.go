@@ -117,6 +117,7 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 	r, known := l.Records[s.Name]
 	own := r.Node == q.Node && r.Token == s.Token
 	duration := q.Lease
+	mayBeOfEarlierGroup := !known && l.Wait > 0
 	switch {
 	case s.Verb == acquire && l.Wait == 0 && s.Stamp == r.Stamp && s.Token > max(r.Token, l.Floor):
 		r.Due = max(r.Due, s.Due)
@@ -124,7 +125,7 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 			r.Due = s.Due
 		}
 	// While a new group is still waiting, a node may also renew a lease that an earlier group granted.
-	case s.Verb == renew && (own || !known && l.Wait > 0):
+	case s.Verb == renew && (own || mayBeOfEarlierGroup):
 		// The owner may still rely on a longer renewal, which can have overtaken this one.
 		duration = max(duration, r.Lease)
 		r.Due = max(r.Due, s.Due)

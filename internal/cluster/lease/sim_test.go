@@ -216,7 +216,7 @@ func TestPlanted(t *testing.T) {
 		{Fault: "no message takes a detour", File: dir + "relay.go", Violation: "one cut link",
 			Fix: "if !isSilent && !hasAsked {", Without: "if true {"},
 		{Fault: "a leader ignores a shorter lease", File: dir + "timing.go", Violation: "has no majority",
-			Test: "TestUnequalLeasesKeepTheMajority", Fix: " || c.group != nil && c.group.isLeader()", Without: ""},
+			Test: "TestUnequalLeasesKeepTheMajority", Fix: "c.group != nil && c.group.isLeader()", Without: "false"},
 		{Fault: "an election ignores a shorter lease", File: dir + "timing.go", Violation: "has to stop",
 			Test: "TestShorterLeaseSurvivesAnElection", Fix: "peer.soughtAt > c.leaderSeenAt || ", Without: ""},
 		{Fault: "a new group forgets a longer lease", File: dir + "group.go", Violation: "runs twice",

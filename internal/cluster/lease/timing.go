@@ -36,9 +36,10 @@ type pace struct{ period, soughtAt time.Duration }
 // leader always uses that peer's tick period. Any other node uses it only if the peer has looked for a leader since this
 // node last saw one. The tick period has no effect on when a lease ends.
 func (c *Core) ticks(n float64) time.Duration {
+	isLeader := func() bool { return c.group != nil && c.group.isLeader() }
 	period := TickPeriod(c.duration)
 	for _, peer := range c.fasterPeers {
-		if peer.soughtAt > c.leaderSeenAt || c.group != nil && c.group.isLeader() {
+		if peer.soughtAt > c.leaderSeenAt || isLeader() {
 			period = min(period, peer.period)
 		}
 	}

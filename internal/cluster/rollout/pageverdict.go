@@ -52,7 +52,8 @@ func (r PageResponse) hasGoodStatus() bool {
 
 // MayShowMaintenance reports whether an old replica's response is status 503, or a redirect that may lead to it.
 func (r PageResponse) MayShowMaintenance() bool {
-	return r.Status == 503 || r.Status/100 == 3 && !r.IsComplete
+	isUnfinishedRedirect := r.Status/100 == 3 && !r.IsComplete
+	return r.Status == 503 || isUnfinishedRedirect
 }
 
 // turnsVisitorAway reports whether the page is missing or forbidden, or demands a login.

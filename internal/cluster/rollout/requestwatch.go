@@ -47,8 +47,9 @@ func (w *RequestWatch) IsLookingAgain() bool { return w.look.exists() && !w.look
 func (w *RequestWatch) NeedsBaseline(total RequestTally) bool {
 	t := total.since(w.base)
 	judgesTimeouts := w.IsPending() || w.look.exists()
-	return w.IsLookingAgain() || judgesTimeouts && t.Timeouts > 0 ||
-		float64(t.Failed+t.LeftEarly+t.Doubtful) > toleratedShare*float64(t.Ended)
+	hasTimeoutsToJudge := judgesTimeouts && t.Timeouts > 0
+	exceedsTolerance := float64(t.Failed+t.LeftEarly+t.Doubtful) > toleratedShare*float64(t.Ended)
+	return w.IsLookingAgain() || hasTimeoutsToJudge || exceedsTolerance
 }
 
 // Step takes the total of the version's requests, about once a second. It returns a *RequestsError if the version is bad.
@@ -68,7 +69,8 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 	}
 	if w.look.exists() && !w.look.hasBegun {
 		// Stale counts would move earlier failures into the second look.
-		if !now.Before(w.look.begins) && (!total.IsStale || now.After(w.ends)) {
+		awaitsFreshCounts := total.IsStale && !now.After(w.ends)
+		if !now.Before(w.look.begins) && !awaitsFreshCounts {
 			w.look.begins, w.look.hasBegun = now, true
 			w.base, w.ends, w.soaked = total, now.Add(minQuietTime), 0
 		}
@@ -89,7 +91,8 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 	}
 	switch found, reason := t.findSigns(isOver, w.look.suspected); {
 	case found&w.look.suspected != 0:
-		return &RequestsError{Tally: t, Reason: joinClauses(reason, "requests had failed earlier, and failed again in a second look")}
+		const repeated = "requests had failed earlier, and failed again in a second look"
+		return &RequestsError{Tally: t, Reason: joinClauses(reason, repeated)}
 	case found != 0: // Each further look adds a kind of sign, so the looks come to an end.
 		w.look = secondLook{
 			suspected: w.look.suspected | found,
@@ -97,7 +100,7 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 			begins:    now.Add(secondLookDelay),
 		}
 		w.ends = w.look.begins.Add(minQuietTime)
-	case !isOver || t.IsWaiting || mayWait && t.isUndecided():
+	case !isOver, t.IsWaiting, mayWait && t.isUndecided():
 	case t.IsStale:
 		return &RequestsError{Tally: t, Reason: "the ingress does not report the latest requests"}
 	case w.look.exists():

@@ -31,7 +31,8 @@ func (a *attempt) watchNode(ctx context.Context, cancel context.CancelCauseFunc)
 		} else {
 			misses = 0
 		}
-		if misses >= a.maxMisses() || a.isRead && errors.Is(err, errRevoked) {
+		readsFromRevokedNode := a.isRead && errors.Is(err, errRevoked)
+		if misses >= a.maxMisses() || readsFromRevokedNode {
 			cancel(err)
 			return
 		}

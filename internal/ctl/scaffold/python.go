@@ -100,7 +100,8 @@ func installPythonPackages(d *draft) {
 			// because pip would not put their commands into the virtual environment.
 			step += " --system-site-packages"
 		}
-		d.prepare = append(d.prepare, strings.Replace(step, "MANIFEST", console.QuoteWord(d.project.find(manager.manifests...)), 1))
+		manifest := console.QuoteWord(d.project.find(manager.manifests...))
+		d.prepare = append(d.prepare, strings.Replace(step, "MANIFEST", manifest, 1))
 	}
 	d.useRow(manager.row)
 	d.requireTools("python3", manager.hostTool)
@@ -126,7 +127,8 @@ func (d *draft) preparePython(packages ...string) string {
 func (d *draft) unbufferPython() {
 	// A line of the Procfile may also start Python through a script.
 	hasPythonCode := d.project.has(pythonManifests...) || d.project.has("*.py", "*/*.py")
-	mayStartPython := d.procfileMentions(pythonCommands+"|py") || len(d.procfile) > 0 && hasPythonCode
+	mayUseScript := len(d.procfile) > 0 && hasPythonCode
+	mayStartPython := d.procfileMentions(pythonCommands+"|py") || mayUseScript
 	if mayStartPython || slices.Contains(d.report.HostTools, "python3") {
 		d.environment = append(d.environment, `PYTHONUNBUFFERED="1"`)
 	}

@@ -27,7 +27,8 @@ func cutCause(text, headline string) (subject, rest string, isRepeat bool) {
 	}
 	for _, clause := range splitClauses(headline)[1:] {
 		after, ok := strings.CutPrefix(rest, clause)
-		if ok && (after == "" || strings.ContainsAny(after[:1], ",;:") || strings.HasPrefix(after, " (")) {
+		endsClause := after == "" || strings.ContainsAny(after[:1], ",;:") || strings.HasPrefix(after, " (")
+		if ok && endsClause {
 			rest, isRepeat = strings.TrimLeft(after, ",;: "), true
 		}
 	}
@@ -54,7 +55,8 @@ func shortenRecord(text string, summary []string) string {
 	shown := strings.Join(summary, "\n")
 	clauses := slices.DeleteFunc(strings.Split(rest, ", "), func(clause string) bool {
 		_, value, hasLabel := strings.Cut(clause, ": ")
-		return strings.Contains(shown, clause) || hasLabel && strings.Contains(shown, value)
+		isValueShown := hasLabel && strings.Contains(shown, value)
+		return strings.Contains(shown, clause) || isValueShown
 	})
 	return joinCause(subject, strings.Join(clauses, ", "))
 }

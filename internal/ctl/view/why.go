@@ -84,7 +84,8 @@ func whyCommand(name string) string { return client + "why " + name }
 // For a deployed app, it skips the changes of single nodes, which only follow from a roll-out.
 func (p Page) lastChange(e Explanation, isDeployed bool) {
 	i := slices.IndexFunc(e.Causes, func(r Record) bool {
-		return r.Kind != "problem" && r.Kind != "refused" && (!isDeployed || !r.isLocalChange())
+		followsFromRollout := isDeployed && r.isLocalChange()
+		return r.Kind != "problem" && r.Kind != "refused" && !followsFromRollout
 	})
 	if i < 0 || slices.ContainsFunc(e.Problems, func(problem ops.Problem) bool { return problem.Change != nil }) {
 		return

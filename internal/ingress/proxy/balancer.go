@@ -104,7 +104,10 @@ func (b *balancer) begin(x *exchange, replicas []*replica, isAllowed func(*repli
 	defer b.mu.Unlock()
 	var best *replica
 	for _, r := range replicas {
-		if !r.load.isRetired && isAllowed(r) && (best == nil || compareReplicas(r, best, now) < 0) {
+		if r.load.isRetired || !isAllowed(r) {
+			continue
+		}
+		if best == nil || compareReplicas(r, best, now) < 0 {
 			best = r
 		}
 	}
@@ -118,7 +121,8 @@ func (b *balancer) begin(x *exchange, replicas []*replica, isAllowed func(*repli
 	// A replica may close a keep-alive connection just as a request is sent, and the ingress cannot tell whether the
 	// replica has processed that request. So only repeatable requests reuse connections to local replicas. Connections
 	// to another node's ingress are safe to reuse, because that ingress announces when it closes them.
-	a.mayReuse = !best.isLocal() || x.isRepeatable() && !now.Before(best.load.noReuseUntil)
+	mayReuseLocally := x.isRepeatable() && !now.Before(best.load.noReuseUntil)
+	a.mayReuse = !best.isLocal() || mayReuseLocally
 	a.isLastChoice = best.isSuspected() || !best.load.isReachable(now)
 	a.isMovable = !best.isLocal() && x.isRepeatable() && !x.hasUsedRetry
 	b.attempts[a] = awaitingResponse

@@ -34,7 +34,8 @@ func (x *exchange) sendWithRetry(out *http.Request) (*attempt, *failure) {
 	if f == nil && a.response.StatusCode == http.StatusNotFound {
 		first, now := a.replica, time.Now()
 		second, secondFailure := x.sendAgain(out, func(r *replica) bool {
-			isServing := (r.IsHealthy || !first.IsHealthy) && r.load.isReachable(now) && r.load != brokenLoad
+			isHealthyEnough := r.IsHealthy || !first.IsHealthy
+			isServing := isHealthyEnough && r.load.isReachable(now) && r.load != brokenLoad
 			return r.Version != first.Version && isServing && !r.isSuspected()
 		})
 		if secondFailure == nil {

@@ -95,7 +95,8 @@ func (k *Manager) publishStoredTokens() {
 // validateToken returns an error unless the join token with this secret admits the host with this key. It asks the
 // other members, because this node may have been absent when the token was revoked.
 func (k *Manager) validateToken(ctx context.Context, secret, key string) error {
-	if err := k.withUnrevoked(secret, func(t certs.Tokens) error { return t.Validate(secret, key, time.Now()) }); err != nil {
+	validate := func(t certs.Tokens) error { return t.Validate(secret, key, time.Now()) }
+	if err := k.withUnrevoked(secret, validate); err != nil {
 		return err
 	}
 	k.syncBriefly(ctx, k.peersToAskAbout(certs.Token{Secret: secret}.ID()))

@@ -55,8 +55,8 @@ func (k *Manager) peersToAskAbout(tokenID string) []certs.Member {
 
 // syncPeer is like Sync, but a large cluster first tries a connection that is already open.
 func (k *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
-	mayReuse := k.KeptConns != nil && IsLarge(k.Shared()) && k.ExclusionReason() == nil &&
-		k.isIdentityCurrent() && k.isRunning(peer.Identifier)
+	prefersKeptConns := k.KeptConns != nil && IsLarge(k.Shared())
+	mayReuse := prefersKeptConns && k.ExclusionReason() == nil && k.isIdentityCurrent() && k.isRunning(peer.Identifier)
 	if mayReuse && k.syncOverKeptConn(ctx, peer.Identifier) {
 		return nil
 	}

@@ -99,7 +99,8 @@ type peer struct {
 // awaitsSnapshot reports whether a snapshot has been requested from the peer. A new request would discard the work that
 // a slow peer has already done.
 func (p *peer) awaitsSnapshot() bool {
-	isRequested := p.isStreamUp || p.follower != nil && p.follower.isRequesting.Load()
+	isRequesting := p.follower != nil && p.follower.isRequesting.Load()
+	isRequested := p.isStreamUp || isRequesting
 	return isRequested && p.epoch == ""
 }
 

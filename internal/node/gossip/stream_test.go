@@ -579,7 +579,8 @@ func FuzzStream(f *testing.F) {
 		started, last := false, uint64(0)
 		for r := range reports {
 			l := r.message.(streamData).line
-			if !l.Snapshot && (!started || l.Seq != last+1) {
+			isNext := started && l.Seq == last+1
+			if !l.Snapshot && !isNext {
 				t.Fatalf("entry %d after %d", l.Seq, last)
 			}
 			started, last = true, l.Seq

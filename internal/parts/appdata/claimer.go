@@ -43,7 +43,10 @@ func (c *claimer) step(ctx context.Context, isActive bool) time.Duration {
 		c.lastActivity = time.Now()
 	}
 	app, isHere := c.Supervisor.Loaded().App(c.app)
-	if !isHere || !c.mayClaim(app) && !c.mayRelease(app) {
+	if !isHere {
+		return never
+	}
+	if !c.mayClaim(app) && !c.mayRelease(app) {
 		return never
 	}
 	if c.rollouts.IsRollingOut(c.app) {

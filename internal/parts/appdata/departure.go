@@ -19,7 +19,8 @@ func (p *Part) CheckDeparture(ctx context.Context, app, node string, isForced bo
 	loaded, _ := p.local.Supervisor.Loaded().App(app)
 	at := v.DataPlacement(app)
 	mayStickToHome := at.Node == node && loaded.SticksToFiles() && !isForced
-	if at.IsSticky() && !mayStickToHome || !slices.Contains(listKeepingNodes(v), node) {
+	isLeftToDataMove := at.IsSticky() && !mayStickToHome
+	if isLeftToDataMove || !slices.Contains(listKeepingNodes(v), node) {
 		return nil, nil
 	}
 	// The node sends the request with its own identity, because the user does not need permission to access the data.

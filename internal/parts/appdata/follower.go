@@ -113,7 +113,10 @@ func (f *follower) hasOwnWrites(ctx context.Context) bool {
 	case r.Mark.Live.IsZero() && !r.Mark.Known.Is(r.Temporary):
 		// Every eligible node has the files with which versions seed the data, and a former data node keeps settings.
 		files := f.findWrittenData(ctx)
-		return slices.ContainsFunc(files, survey.Finding.IsSQLiteData) || len(files) > 0 && len(r.Asides) == 0 && f.hasRun()
+		if slices.ContainsFunc(files, survey.Finding.IsSQLiteData) {
+			return true
+		}
+		return len(files) > 0 && len(r.Asides) == 0 && f.hasRun()
 	}
 	s, err := f.peers.askStatus(ctx, r.Mark.Known.Node, f.app, quickSurvey)
 	if err != nil || s.Restored.Node != f.NodeName {

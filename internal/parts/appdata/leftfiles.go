@@ -24,8 +24,8 @@ import (
 type leftFinder struct {
 	*keeper
 	searchPace
-	// told maps each reachable node to the last search result that was sent to it.
-	told map[string]bool
+	// lastSent maps each reachable node to the last search result that was sent to it.
+	lastSent map[string]bool
 }
 
 // needsOneCopy reports whether an app has data, and is not meant to have separate data on several nodes.
@@ -41,8 +41,8 @@ func (l *leftFinder) step(ctx context.Context, isActive bool) time.Duration {
 	app, _ := l.Supervisor.Loaded().App(l.app)
 	if !needsOneCopy(app) || !hasOtherMembers(v) || l.isAccountedFor() || !l.hasRun() {
 		l.note(func(f *findings) { f.unmarked = nil })
-		if len(l.told) > 0 {
-			l.tellPeers(ctx, false)
+		if len(l.lastSent) > 0 {
+			l.notifyPeers(ctx, false)
 		}
 		return never
 	}
@@ -53,7 +53,7 @@ func (l *leftFinder) step(ctx context.Context, isActive bool) time.Duration {
 	files := l.findWrittenData(ctx)
 	l.restAfter(begin)
 	l.note(func(f *findings) { f.unmarked = files })
-	l.tellPeers(ctx, len(files) > 0)
+	l.notifyPeers(ctx, len(files) > 0)
 	if len(files) > 0 && findSoleNode(v, l.app) != l.NodeName {
 		return min(l.nextDelay(), checkInterval)
 	}
@@ -63,7 +63,9 @@ func (l *leftFinder) step(ctx context.Context, isActive bool) time.Duration {
 // isAccountedFor reports whether this node's data is marked, or is what remains after the data was set aside.
 func (k *keeper) isAccountedFor() bool {
 	r, node := k.dir.Record(), k.bestClaim().Node
-	return node == k.NodeName || node != "" && (!r.Mark.Live.IsZero() || len(r.Asides) > 0)
+	isClaimed := node != ""
+	isMarkedOrSetAside := !r.Mark.Live.IsZero() || len(r.Asides) > 0
+	return node == k.NodeName || isClaimed && isMarkedOrSetAside
 }
 
 // hasRun reports whether a program of the app has run on this node. Otherwise, its files are the work of a deploy.
@@ -77,7 +79,7 @@ func (k *keeper) findWrittenData(ctx context.Context) []survey.Finding {
 	return found.Select(survey.Failover, survey.Warn)
 }
 
-func (l *leftFinder) tellPeers(ctx context.Context, hasFiles bool) {
+func (l *leftFinder) notifyPeers(ctx context.Context, hasFiles bool) {
 	ctx, cancel := transit.WithTimeout(caller.With(ctx, caller.Caller{}), quickSurvey)
 	defer cancel()
 	q := request{Op: opNoteFiles, App: l.app, Node: l.NodeName, HasFiles: hasFiles}
@@ -86,7 +88,9 @@ func (l *leftFinder) tellPeers(ctx context.Context, hasFiles bool) {
 	hasResponded := make([]bool, len(nicks))
 	var calls sync.WaitGroup
 	for i, nick := range nicks {
-		if last, isTold := l.told[nick]; nick == l.NodeName || isTold && last == hasFiles {
+		last, wasSent := l.lastSent[nick]
+		isUpToDate := wasSent && last == hasFiles
+		if nick == l.NodeName || isUpToDate {
 			hasResponded[i] = true
 			continue
 		}
@@ -96,10 +100,10 @@ func (l *leftFinder) tellPeers(ctx context.Context, hasFiles bool) {
 		})
 	}
 	calls.Wait()
-	l.told = map[string]bool{}
+	l.lastSent = map[string]bool{}
 	for i, nick := range nicks {
 		if hasResponded[i] {
-			l.told[nick] = hasFiles
+			l.lastSent[nick] = hasFiles
 		}
 	}
 }
@@ -148,8 +152,9 @@ func leftProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
 		}
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
-			Problem:  fmt.Sprintf("%s runs on %s without the files that it has written on %s%s", k.app, current, node, files),
-			Impact:   "those files are missing from the running app, its backups and its copies",
+			Problem: fmt.Sprintf("%s runs on %s without the files that it has written on %s%s",
+				k.app, current, node, files),
+			Impact: "those files are missing from the running app, its backups and its copies",
 			Hint: "to return to those files, " + firstStep + wayBack + "; otherwise move them to " + current +
 				", or list them in disposable if you can afford to lose them",
 			Instance: "left on " + node,

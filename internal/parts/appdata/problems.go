@@ -181,13 +181,15 @@ func copyProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
 	}
 	if lacksCopyNode(v, k.app, f) && !k.rollouts.IsRollingOut(k.app) {
 		add("no copy node", "no other eligible node is running that could keep the copy of the data of "+k.app,
-			"wait if a node is still installing the app; otherwise start such a node, or admit one in the app's option nodes")
+			"wait if a node is still installing the app; "+
+				"otherwise start such a node, or admit one in the app's option nodes")
 	}
 	if f.shrinkage != "" {
 		add("shrunk", fmt.Sprintf("%s has lost %s, so the last copy is kept, and no new one is made", k.app, f.shrinkage),
 			k.adviseOnShrinkage())
 	} else if f.isCopyLost && f.copyErr != nil {
-		add("stale copy", fmt.Sprintf("the copy of the data of %s is gone, and sending a new one has failed: %v", k.app, f.copyErr),
+		add("stale copy",
+			fmt.Sprintf("the copy of the data of %s is gone, and sending a new one has failed: %v", k.app, f.copyErr),
 			"remove the cause, and use supervisorctl data save meanwhile")
 	} else if age > stalePeriods*app.CopyEvery {
 		text := fmt.Sprintf("the data of %s has had no new copy for %v, despite copy_every=%v",

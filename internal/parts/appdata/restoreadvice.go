@@ -47,7 +47,8 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	for i, node := range nodes {
 		calls.Go(func() {
 			// The error is ignored: a node that is unreachable or runs an older release adds no notes.
-			answer, _ := p.local.peers.call(ctx, node, call{request: request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}})
+			q := request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}
+			answer, _ := p.local.peers.call(ctx, node, call{request: q})
 			notes[i] = answer.Result.Notes
 		})
 	}
@@ -59,7 +60,10 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 // node to which this node has moved the data.
 func (k *keeper) isOfLiveData(s datadir.Snapshot) bool {
 	best := k.bestClaim()
-	return s.Generation == best.Generation || s.Generation == best.Generation-1 && best.Is(k.dir.Record().Handover)
+	if s.Generation == best.Generation {
+		return true
+	}
+	return s.Generation == best.Generation-1 && best.Is(k.dir.Record().Handover)
 }
 
 func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error) {

@@ -28,8 +28,9 @@ func TestSnapshotsToAdvise(t *testing.T) {
 		"failed build":         {deploys: "f", ended: endedRollout{Deploy: 2}},
 		"never begun":          {deploys: "ft", ended: endedRollout{Deploy: 2, HasMigrated: true}},
 		"forced retry":         {deploys: "f", ended: endedRollout{Deploy: 2, HasMigrated: true}, want: []int{1}},
-		"rollback":             {deploys: "StUS", ended: endedRollout{Deploy: 8, To: 1, IsRollback: true}, want: []int{3, 4}},
-		"second rollback":      {deploys: "SUS", ended: endedRollout{Deploy: 9, To: 1, IsRollback: true}, want: []int{3}},
+		"rollback": {deploys: "StUS", ended: endedRollout{Deploy: 8, To: 1, IsRollback: true},
+			want: []int{3, 4}},
+		"second rollback": {deploys: "SUS", ended: endedRollout{Deploy: 9, To: 1, IsRollback: true}, want: []int{3}},
 	} {
 		var all []datadir.Snapshot
 		for i, letter := range tt.deploys {

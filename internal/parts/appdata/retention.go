@@ -61,7 +61,8 @@ func rateSnapshots(all []datadir.Snapshot, keep int, now time.Time) []worth {
 func hasSameFailure(s datadir.Snapshot, others iter.Seq2[int, datadir.Snapshot]) bool {
 	for _, other := range others {
 		isSameRow := other.IsUnfinished == s.IsUnfinished && other.Generation == s.Generation
-		if other.HasSucceeded || isSameRow && other.PrecedesMigration == s.PrecedesMigration && !other.WasHarmless {
+		isSameFailure := isSameRow && other.PrecedesMigration == s.PrecedesMigration && !other.WasHarmless
+		if other.HasSucceeded || isSameFailure {
 			return !other.HasSucceeded
 		}
 	}

@@ -59,7 +59,8 @@ func (p *Part) TakeSnapshot(
 			}
 		case err := <-result:
 			if err != nil && ctx.Err() == nil {
-				text := fmt.Sprintf("the snapshot of the data of %s %s is skipped: %v", k.app, describeMoment(s.Snapshot), err)
+				text := fmt.Sprintf("the snapshot of the data of %s %s is skipped: %v",
+					k.app, describeMoment(s.Snapshot), err)
 				k.record(ctx, "%s", text)
 				report("warning: " + text)
 			}
@@ -276,14 +277,16 @@ func (k *keeper) findEmptied(s datadir.Snapshot, items []string) []string {
 	}
 	defer kept.Close()
 	live := snapshot.Source{Folders: k.dir.Record().Folders}
-	tops := slices.DeleteFunc(slices.Collect(maps.Keys(live.Folders)), func(name string) bool { return name == datadir.Shared })
+	isShared := func(name string) bool { return name == datadir.Shared }
+	tops := slices.DeleteFunc(slices.Collect(maps.Keys(live.Folders)), isShared)
 	for _, item := range items {
 		tops = append(tops, path.Join(datadir.Shared, item))
 	}
 	hasSurvivor := map[string]bool{}
 	_ = kept.ForEachFile(func(file string, size int64) { // OpenCopy has verified the index.
 		for _, top := range tops {
-			isVisible := file == top || strings.HasPrefix(file, top+"/") && !strings.HasPrefix(file, top+"/.")
+			isVisibleInside := strings.HasPrefix(file, top+"/") && !strings.HasPrefix(file, top+"/.")
+			isVisible := file == top || isVisibleInside
 			if isVisible && !hasSurvivor[top] {
 				info, err := os.Lstat(live.Locate(file))
 				hasSurvivor[top] = err == nil && (info.Size() > 0 || size == 0)

@@ -48,7 +48,9 @@ type localState struct {
 func (k *keeper) listStates() (states []localState) {
 	add := func(s localState, folder, kind, reason string, at time.Time) {
 		age := int64(max(time.Since(at), 0).Seconds())
-		s.DataState = ops.DataState{Name: k.nameState(folder), Kind: kind, Node: k.NodeName, Age: age, Size: -1, Reason: reason}
+		s.DataState = ops.DataState{
+			Name: k.nameState(folder), Kind: kind, Node: k.NodeName, Age: age, Size: -1, Reason: reason,
+		}
 		s.origin = cmp.Or(s.origin, datadir.Origin{Node: k.NodeName, Time: at})
 		states = append(states, s)
 	}
@@ -71,7 +73,8 @@ func (k *keeper) listStates() (states []localState) {
 			reason += ", with writes that the new data lacks"
 		}
 		if folders := a.Locate(r.Folders); len(folders) > 0 && a.Folder() != r.Clearing {
-			add(localState{keptState: keptState{Lacks: a.Lacks}, folders: folders}, a.Folder(), ops.StateSetAside, reason, a.Time())
+			aside := localState{keptState: keptState{Lacks: a.Lacks}, folders: folders}
+			add(aside, a.Folder(), ops.StateSetAside, reason, a.Time())
 		}
 	}
 	return states

@@ -165,7 +165,8 @@ func (d *decisions) recordNodeChanges(v *cluster.View) {
 		case f.Kind == cluster.ParticipationChanged:
 			r = actionlog.CausedBy(f.DownReason.By, r)
 			r.State = f.State.String()
-			if n := v.Instance(f.Node.Identifier); n != nil && f.DownReason.Kind == cluster.IsUnresponsive && v.IsBehindCut(n) {
+			isUnresponsive := f.DownReason.Kind == cluster.IsUnresponsive
+			if n := v.Instance(f.Node.Identifier); n != nil && isUnresponsive && v.IsBehindCut(n) {
 				d.behindCut = append(d.behindCut, f)
 			} else if f.DownReason.IsUnplanned() {
 				r.Alarm = config.NotifyNodeLost

@@ -54,7 +54,8 @@ func (d *Dashboard) serveActivity(w http.ResponseWriter, r *http.Request) {
 	}
 	f.keep = func(e *Entry) bool {
 		class := classify(e)
-		return class != "" && (class != "start" || q.Has("starts"))
+		isHiddenStart := class == "start" && !q.Has("starts")
+		return class != "" && !isHiddenStart
 	}
 	missing := []string{}
 	for _, n := range d.current().Instances {

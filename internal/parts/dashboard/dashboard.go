@@ -290,7 +290,8 @@ func (d *Dashboard) publishChange() {
 func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) {
 	s := renderer{view: v, past: d.past}
 	c.Now = now()
-	if is := d.cluster(v); !reflect.DeepEqual(d.cluster(before), is) || !d.fixed.Clustered && before != v {
+	isNewStandaloneView := !d.fixed.Clustered && before != v
+	if is := d.cluster(v); !reflect.DeepEqual(d.cluster(before), is) || isNewStandaloneView {
 		c.Cluster = is
 	}
 	known := before.Applications

@@ -222,8 +222,9 @@ func (s scenario) restartApplication() Forecast {
 	f.usesSequence = s.app.HasStartSequence()
 	for _, p := range s.app.Processes {
 		// In a cluster, the stop ends the schedule of a job on all nodes, even between two runs.
-		isClusterWide := p.IsReplica || !f.usesSequence && p.RunsOnSchedule()
-		if isClusterWide || f.usesSequence && p.Rules.StartSequence > 0 {
+		resumesSchedule := !f.usesSequence && p.RunsOnSchedule()
+		startsInSequence := f.usesSequence && p.Rules.StartSequence > 0
+		if p.IsReplica || resumesSchedule || startsInSequence {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String()})
 		} else {
 			f.Starts = append(f.Starts, s.limitToOneCopy(runningPlacements([]*cluster.ProcessView{p}, ""))...)

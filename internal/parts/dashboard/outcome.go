@@ -36,9 +36,11 @@ func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.V
 	if r.inTurn != nil { // The scheduler has checked each successor, and its error names the one that has failed.
 		return "restarted " + plural(len(r.Starts), "replica", "replicas") + " in turn", err
 	}
+	if err != nil && len(r.Starts) == 0 {
+		return "", err
+	}
 	var fault *rpc.Fault
-	if err != nil && (len(r.Starts) == 0 ||
-		len(r.Starts) == 1 && errors.As(err, &fault) && !slices.Contains(failedStarts, fault.Code)) {
+	if len(r.Starts) == 1 && errors.As(err, &fault) && !slices.Contains(failedStarts, fault.Code) {
 		return "", err
 	}
 	var missing, remain []Place
@@ -53,7 +55,8 @@ func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.V
 			isHalted := r.completesSequence && r.messages[p.Process] != ""
 			settled = settled && (isFinal || isHalted)
 			if isHalted && infoAt(now, at) != nil && infoAt(now, at).State == process.Stopped {
-				at.Why = r.messages[p.Process] // The process may have been stopped by the strategy STOP rather than by a user.
+				// The process may have been stopped by the strategy STOP rather than by a user.
+				at.Why = r.messages[p.Process]
 			}
 			if !up {
 				missing = append(missing, at)
@@ -61,7 +64,8 @@ func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.V
 		}
 		for _, p := range r.Stops {
 			again := slices.ContainsFunc(r.Starts, func(s Place) bool {
-				return s.Process == p.Process && (s.Node == "" || s.Node == p.Node)
+				mayBeSameNode := s.Node == "" || s.Node == p.Node
+				return s.Process == p.Process && mayBeSameNode
 			})
 			if info := infoAt(now, p); info != nil && !info.State.IsStopped() && !again {
 				remain = append(remain, Place{Process: p.Process, Node: p.Node, Why: info.State.String()})

@@ -149,7 +149,9 @@ func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit i
 				}
 			}
 		}
-		if len(list) < n || len(seen) == before || limit > 0 && len(found) >= limit {
+		isExhausted := len(list) < n || len(seen) == before
+		hasEnough := limit > 0 && len(found) >= limit
+		if isExhausted || hasEnough {
 			return found, nil
 		}
 		until = list[0].When()

@@ -110,7 +110,8 @@ func (a *apps) findOwnerOnDisk(app config.App, folder string) (owner string, has
 		o := stateFolder(name).Occupant()
 		if o.IsLocked {
 			wasListed := slices.Contains(a.data.ListIdleStateDirectories(app.Name), name)
-			isOwn := slices.Contains(harmless, o.UID) && (wasListed || app.HasOwnAccount() && o.UID != 0)
+			mayBeOwnAccount := app.HasOwnAccount() && o.UID != 0
+			isOwn := slices.Contains(harmless, o.UID) && (wasListed || mayBeOwnAccount)
 			return "", o.HasFiles && !isOwn
 		}
 		account, err := user.LookupId(strconv.Itoa(o.UID))

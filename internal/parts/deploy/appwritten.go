@@ -38,7 +38,9 @@ func (a *apps) survey(ctx context.Context, name string, c survey.Command) (found
 }
 
 // guardSwitch returns the refusals and the warnings about the files that a version would not get.
-func (a *apps) guardSwitch(ctx context.Context, dir appdir.Dir, to int, c survey.Command) (refusals, warnings []string, err error) {
+func (a *apps) guardSwitch(
+	ctx context.Context, dir appdir.Dir, to int, c survey.Command,
+) (refusals, warnings []string, err error) {
 	s := a.newSwitch(dir, to)
 	if a.rollouts.snapshot().Inventories[a.subject(dir.Name)].Committed.Number == 0 {
 		s.RecallLastUse(a.data.ListIdleStateDirectories(dir.Name))
@@ -181,7 +183,8 @@ func findLeftDatabases(ctx context.Context, dir appdir.Dir, h rollout.Inventory)
 		}
 		// The version may be removed meanwhile. The files that were found before an error still count.
 		folder := appdir.FolderOf(v.Number)
-		written, _ := appdir.Switch{Dir: dir, From: appdir.Usage{Folder: folder, Shared: dir.Shared}}.Survey(ctx, survey.Rollback)
+		usage := appdir.Usage{Folder: folder, Shared: dir.Shared}
+		written, _ := appdir.Switch{Dir: dir, From: usage}.Survey(ctx, survey.Rollback)
 		if paths := survey.Paths(written.Findings, survey.WrittenSQLite); len(paths) > 0 {
 			found = append(found, doctor.Problem{
 				Problem: fmt.Sprintf("the node has %s, which the app %s has written but no longer uses",
@@ -243,7 +246,9 @@ func (a *apps) findFilesAtRisk(ctx context.Context, dir appdir.Dir) (found []doc
 		found = append(found, p)
 	}
 	if err != nil && len(found) == 0 {
-		found = append(found, doctor.Problem{Problem: err.Error(), Hint: "check the folder and its disk", Instance: "written files"})
+		found = append(found, doctor.Problem{
+			Problem: err.Error(), Hint: "check the folder and its disk", Instance: "written files",
+		})
 	}
 	return found
 }

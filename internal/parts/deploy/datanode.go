@@ -43,7 +43,9 @@ type dataPreflight struct {
 func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataPreflight {
 	sharesDatabase := app.MayBecomeSticky() && appdir.SharesDatabaseName(app) && !sharesOverNetwork(app)
 	becomesSticky := sharesDatabase && len(findServiceNodes(a.scheduler.View().ProgramsOf(app.Name))) == 1
-	becomesSticky = becomesSticky || app.DeclaresData() && a.sticksToFiles(app)
+	if !becomesSticky && app.DeclaresData() {
+		becomesSticky = a.sticksToFiles(app)
+	}
 	found := dataPreflight{
 		Sticky:       app.Sticky,
 		BeginsSticky: isFirst && sharesDatabase,
@@ -111,7 +113,8 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 			t.warnings.add(p.Node, "with sticky=false, the app starts without the data that it had on this node")
 		}
 		return nil
-	case p.State == sticky.Lost && (isFirst || len(eligible) > 0 && !t.canRestore(v)):
+	case p.State == sticky.Lost && isFirst,
+		p.State == sticky.Lost && len(eligible) > 0 && !t.canRestore(v):
 		t.planWaitForData(p.Node)
 		return nil
 	case p.IsSticky():
@@ -141,8 +144,9 @@ func (t *draftOrder) canRestore(v *cluster.View) bool {
 // app's code. The commands that would use the data do not run.
 func (t *draftOrder) planWaitForData(lost string) {
 	t.awaitsData, t.AfterNodes = true, nil
-	t.warnings.add(lost, fmt.Sprintf("the data of %s on this node is missing or unreachable, so the app will not start yet: "+
-		"bring the data back. %s", t.Subject.Name(), ops.AdviseLastResort(t.Subject.Name())))
+	t.warnings.add(lost, fmt.Sprintf(
+		"the data of %s on this node is missing or unreachable, so the app will not start yet: "+
+			"bring the data back. %s", t.Subject.Name(), ops.AdviseLastResort(t.Subject.Name())))
 	const skipped = " does not run without the data: deploy again once the data is back"
 	for _, node := range t.Nodes {
 		s := t.preflights[node]

@@ -66,10 +66,12 @@ func (a *apps) isDataNews(ctx context.Context, r *rollout.Rollout, app, former c
 		return false
 	}
 	isClaimed := r.From.Number == 0 || r.DataGeneration > 0
-	if r.DataNode != "" && (isClaimed || !app.SticksToFiles() || a.hasSQLiteData(ctx, app.Name)) {
+	sticksForOtherReason := func() bool { return isClaimed || !app.SticksToFiles() || a.hasSQLiteData(ctx, app.Name) }
+	if r.DataNode != "" && sticksForOtherReason() {
 		// sticky=auto and data move can also make an app sticky between two roll-outs.
 		previous, isKnown := a.rollouts.snapshot().replaced[r.Subject]
-		return isClaimed || isKnown && previous.DataNode == ""
+		hasBecomeSticky := isKnown && previous.DataNode == ""
+		return isClaimed || hasBecomeSticky
 	}
 	if r.From.Number > 0 && len(former.Shared) == 0 && len(app.Shared) > 0 && a.hasWrittenData(app.Name, nil) {
 		return true

@@ -140,7 +140,8 @@ func (p *Part) collectOutput(
 	requests.Wait()
 
 	var output []ops.OutputLine
-	hasEnded := r.Phase.Ended() || !r.ReusesVersion && r.Phase > rollout.Migrating && len(r.AfterNodes) == 0
+	isPastLastCommand := !r.ReusesVersion && r.Phase > rollout.Migrating && len(r.AfterNodes) == 0
+	hasEnded := r.Phase.Ended() || isPastLastCommand
 	next := outputCursor{Nodes: map[string]outputPosition{}, Ended: cursor.Ended || hasEnded}
 	for _, node := range r.Nodes {
 		next.Nodes[node] = cursor.Nodes[node]

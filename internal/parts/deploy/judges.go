@@ -81,7 +81,8 @@ func (d *driver) listSiblings(spec *process.Spec) []cluster.ReplicaView {
 // setGateTerms sets the waits of a gate, and the page that the replica has to match, by what has caused the start.
 func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Spec, r *rollout.Rollout) {
 	g.beforeRollout = d.recallRestoredPage(spec)
-	if spec.Ready.Kind != process.CheckHTTP && !g.Old.IsBad() || g.beforeRollout.Works() {
+	standsInForReadyCheck := spec.Ready.Kind != process.CheckHTTP && !g.Old.IsBad()
+	if standsInForReadyCheck || g.beforeRollout.Works() {
 		g.loneWait = rollout.ShortPageWait
 	}
 	isOnTrial := r.Phase != 0

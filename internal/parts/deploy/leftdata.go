@@ -52,7 +52,8 @@ func (d dataPreflight) readLeft(app string) survey.Survey {
 	for i, path := range slices.Concat(d.StrayDatabases, d.Databases) {
 		f := survey.Finding{Place: survey.InData, Kind: survey.WrittenSQLite, Path: path, Count: 1}
 		if i < len(d.StrayDatabases) {
-			f.Place, f.Remedy = survey.InVersion, "list it in disposable if you can afford to lose it, or keep it in a shared path"
+			f.Place = survey.InVersion
+			f.Remedy = "list it in disposable if you can afford to lose it, or keep it in a shared path"
 		}
 		left.Findings = append(left.Findings, f)
 	}

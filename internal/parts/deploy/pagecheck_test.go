@@ -191,7 +191,8 @@ func TestPageThatWasGoodBeforeTheDeploy(t *testing.T) {
 				t.Errorf("%s: got the gate %+v", name, got)
 			}
 			err := newCheck().conclude(t.Context())
-			if (err != nil) != test.fails || err != nil && !strings.Contains(err.Error(), "both versions fail") {
+			isWrongError := err != nil && !strings.Contains(err.Error(), "both versions fail")
+			if (err != nil) != test.fails || isWrongError {
 				t.Errorf("%s: got %v at the end of the soak", name, err)
 			}
 		})

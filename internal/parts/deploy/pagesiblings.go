@@ -50,7 +50,9 @@ func findSiblings(v *cluster.View, spec *process.Spec, exceptVersion int) []clus
 }
 
 // askSiblings returns the first good response of some of the siblings, or nil.
-func (o *oldPages) askSiblings(ctx context.Context, spec *process.Spec, siblings []cluster.ReplicaView) *rollout.PageResponse {
+func (o *oldPages) askSiblings(
+	ctx context.Context, spec *process.Spec, siblings []cluster.ReplicaView,
+) *rollout.PageResponse {
 	ctx, cancel := transit.WithTimeout(ctx, pageTimeout)
 	defer cancel()
 	rand.Shuffle(len(siblings), func(i, j int) { siblings[i], siblings[j] = siblings[j], siblings[i] })

@@ -67,8 +67,10 @@ type members struct {
 // isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
 func (c peerClient) isStandalone() bool {
 	v := c.view()
-	return v == nil || !v.Self.Availability.IsMember() ||
-		len(v.Instances) == 1 && !c.discoversPeers()
+	if v == nil || !v.Self.Availability.IsMember() {
+		return true
+	}
+	return len(v.Instances) == 1 && !c.discoversPeers()
 }
 
 func (c peerClient) members(v *cluster.View) (m members) {
@@ -98,7 +100,8 @@ func isPeer(v *cluster.View, i *cluster.InstanceView) bool {
 }
 
 func isPeerUp(v *cluster.View, i *cluster.InstanceView) bool {
-	return i.State == cluster.InstanceRunning && !v.CannotAnswer(i) || i.State == cluster.InstanceChecked
+	isResponsive := i.State == cluster.InstanceRunning && !v.CannotAnswer(i)
+	return isResponsive || i.State == cluster.InstanceChecked
 }
 
 // haveSameMembers reports whether two views certainly agree on the Master and on the peers that are up and down. It

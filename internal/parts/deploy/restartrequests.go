@@ -43,7 +43,8 @@ type replicaMeter struct {
 
 // update records the counts that the replica's node has sent. A node with an older release reports no requests.
 func (m *replicaMeter) update(response countsResponse, err error) {
-	m.isStale = response.IsStale || err != nil && !errors.Is(err, errPeerTooOld)
+	hasCallFailed := err != nil && !errors.Is(err, errPeerTooOld)
+	m.isStale = response.IsStale || hasCallFailed
 	if m.isStale {
 		return
 	}

@@ -62,7 +62,8 @@ func (d *driver) warnAboutRestoredPages(r *rollout.Rollout) []progress.Note {
 	var lines, secrets []string
 	for _, p := range d.deps.Supervisor.Processes() {
 		if p.Info.Gate.Reason != "" && r.ChangeOf(p.Spec) != nil && p.Spec.App.Version == r.From.Number {
-			lines = append(lines, fmt.Sprintf("warning: %s is unhealthy with the restored version: %s; see supervisorctl doctor",
+			lines = append(lines, fmt.Sprintf(
+				"warning: %s is unhealthy with the restored version: %s; see supervisorctl doctor",
 				p.Info.Namespec(), p.Info.Gate.Reason))
 		}
 	}

@@ -172,7 +172,8 @@ func findStranded(v *cluster.View, r *rollout.Rollout) (lines []string) {
 		}
 		if p.Options.IsJob {
 			if len(behind) > 0 && len(behind) == len(p.Offers) {
-				lines = append(lines, fmt.Sprintf("%s has no node with the new version until %s catches up", p.Name, behind[0]))
+				lines = append(lines,
+					fmt.Sprintf("%s has no node with the new version until %s catches up", p.Name, behind[0]))
 			}
 			continue
 		}

@@ -113,8 +113,10 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	case rollout.Confirm:
 		o = d.confirm(ctx, k, t)
 	}
+	triesVersion := t.Action == rollout.Try || t.Action == rollout.Confirm
+	hasPassedTrial := triesVersion && o.Err == nil
 	// The Master ignores the notes of a failed task, so the rollback reports its forced stops.
-	if t.Action == rollout.Rollback || (t.Action == rollout.Try || t.Action == rollout.Confirm) && o.Err == nil {
+	if t.Action == rollout.Rollback || hasPassedTrial {
 		o.Notes = append(o.Notes, progress.Messages(d.takeForcedStops(r.Subject)...)...)
 	}
 	return o

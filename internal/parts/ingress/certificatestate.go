@@ -103,7 +103,8 @@ func (c clusterState) describeDeploy(app string) acme.Need {
 	for i := range c.rollouts {
 		if r := &c.rollouts[i]; r.Subject == subject {
 			isDeploying := c.isRollingOut(app)
-			return acme.Need{Deploy: r.Clock, IsDeploying: isDeploying, AwaitsPorts: isDeploying && c.lacksIngress(r.CodeNodes)}
+			awaitsPorts := isDeploying && c.lacksIngress(r.CodeNodes)
+			return acme.Need{Deploy: r.Clock, IsDeploying: isDeploying, AwaitsPorts: awaitsPorts}
 		}
 	}
 	return acme.Need{Deploy: c.summary.deploys[app]}

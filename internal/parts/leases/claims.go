@@ -128,7 +128,9 @@ func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 		return held
 	}
 	g.LastOwner = p.lastOwner(name, c.held.Token)
-	if c.folder != "" && c.held.Until-now > stop && (c.problem == "" || c.PID != 0) {
+	outlastsStop := c.held.Until-now > stop
+	isStartBlocked := c.problem != "" && c.PID == 0
+	if c.folder != "" && outlastsStop && !isStartBlocked {
 		return child.Grant{Folder: c.folder, Token: c.held.Token, Takeover: c.takeover, LastOwner: g.LastOwner}
 	}
 	if v == nil { // The loop has not yet restored the leases from the daemon's previous run.

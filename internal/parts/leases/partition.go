@@ -44,13 +44,20 @@ func (p *partition) observe(v *lease.View, view *cluster.View, voters []string, 
 		p.cutOffAt = now
 	}
 	// A shorter silence may be the election after the loss of the leader, which must not delay a failover.
-	if p.hadMajority && (isMinority || mono-v.LeaderSeenAt >= p.lease) {
+	isSilentForWholeLease := mono-v.LeaderSeenAt >= p.lease
+	if p.hadMajority && (isMinority || isSilentForWholeLease) {
 		p.recordUnconfirmedVersions(view)
 	}
 	if p.cutOffAt.IsZero() {
 		maps.DeleteFunc(p.unconfirmedVersions, func(name process.Namespec, version int) bool {
 			own := findOwnOffer(view, view.Program(name))
-			return own == nil || !own.IsOutdated && (own.Version != version || !p.holdsBackService(view, name, version))
+			switch {
+			case own == nil:
+				return true
+			case own.IsOutdated:
+				return false
+			}
+			return own.Version != version || !p.holdsBackService(view, name, version)
 		})
 		return
 	}

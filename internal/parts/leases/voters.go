@@ -169,7 +169,10 @@ func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 	voters := p.Voters()
 	absent := p.absentVoters(voters)
 	isNeeded := !slices.Contains(absent, nick) && spareVoters(len(voters), len(absent)) == 0
-	if !isVoter() || !isNeeded || len(voters) == 1 && len(p.deps.Cluster.View().Instances) == 1 {
+	if !isVoter() || !isNeeded {
+		return nil
+	}
+	if len(voters) == 1 && len(p.deps.Cluster.View().Instances) == 1 {
 		return nil
 	}
 	if identity := p.deps.Identity; identity != nil {
@@ -200,7 +203,8 @@ func describeAbsentVoters(view *cluster.View, absent []string) (text, hint strin
 	unreachable := slices.Clone(absent)
 	for _, n := range view.Instances {
 		kind := n.DownReason.Kind
-		if i := slices.Index(unreachable, n.Nick); i >= 0 && (kind == cluster.WasShutDown || kind == cluster.WasRestarted) {
+		wasTakenDown := kind == cluster.WasShutDown || kind == cluster.WasRestarted
+		if i := slices.Index(unreachable, n.Nick); i >= 0 && wasTakenDown {
 			clauses = append(clauses, n.Nick+" "+n.DownReason.String())
 			unreachable = slices.Delete(unreachable, i, i+1)
 		}

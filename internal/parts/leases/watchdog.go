@@ -18,7 +18,8 @@ const tripwirePeriod = time.Second
 // maintainLease updates the folder of a lease, and makes sure that its watchdog runs. After an error, the next
 // step calls it again.
 func (d *driver) maintainLease(name string, c *claim, held lease.Held) error {
-	if c.folder == "" || held != c.held && !c.folder.IsIntact() {
+	isDamaged := c.folder != "" && held != c.held && !c.folder.IsIntact()
+	if c.folder == "" || isDamaged {
 		if err := d.createFolder(name, c, held); err != nil {
 			return err
 		}

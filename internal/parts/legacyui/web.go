@@ -111,10 +111,11 @@ const routesHint = "The page /swagger/ lists the REST routes of this port, and X
 // securityHeaders are set on every response. They allow only style sheets and images from this site, and no
 // scripts.
 var securityHeaders = map[string]string{
-	"Content-Security-Policy": "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
-	"X-Frame-Options":         "DENY", // for browsers that do not know frame-ancestors
-	"X-Content-Type-Options":  "nosniff",
-	"Referrer-Policy":         "same-origin", // classifyOrigin needs the Referer of this site's pages
+	"Content-Security-Policy": "default-src 'none'; style-src 'self'; img-src 'self'; " +
+		"form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+	"X-Frame-Options":        "DENY", // for browsers that do not know frame-ancestors
+	"X-Content-Type-Options": "nosniff",
+	"Referrer-Policy":        "same-origin", // classifyOrigin needs the Referer of this site's pages
 }
 
 // readForm parses the parameters of a POST; body values take precedence over the query. It returns an HTTP

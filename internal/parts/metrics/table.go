@@ -46,7 +46,8 @@ var table = [families]definition{
 		name:   "supvisors_data_copy_age_seconds",
 		kind:   gauge,
 		labels: ofApplication,
-		help:   "Age of the copy of an app's data, on its data node. Before the first copy, the time for which it has been due.",
+		help: "Age of the copy of an app's data, on its data node. " +
+			"Before the first copy, the time for which it has been due.",
 	},
 	certificateExpiry: {
 		name:   "supvisors_ingress_certificate_expiry_timestamp_seconds",
@@ -95,7 +96,8 @@ var table = [families]definition{
 		name:   "supvisors_process_state",
 		kind:   gauge,
 		labels: ofProcess,
-		help:   "State of the process: 0 STOPPED, 10 STARTING, 20 RUNNING, 30 BACKOFF, 40 STOPPING, 100 EXITED, 200 FATAL, 1000 UNKNOWN.",
+		help: "State of the process: 0 STOPPED, 10 STARTING, 20 RUNNING, 30 BACKOFF, " +
+			"40 STOPPING, 100 EXITED, 200 FATAL, 1000 UNKNOWN.",
 	},
 	processUp: {
 		name:   "supvisors_process_up",
@@ -274,7 +276,8 @@ var table = [families]definition{
 		name:   "supvisors_fsm_state",
 		kind:   gauge,
 		labels: nil,
-		help:   "State of Supvisors: 0 OFF, 1 SYNCHRONIZATION, 2 ELECTION, 3 DISTRIBUTION, 4 OPERATION, 5 CONCILIATION, 6 RESTARTING, 7 SHUTTING_DOWN, 8 FINAL.",
+		help: "State of Supvisors: 0 OFF, 1 SYNCHRONIZATION, 2 ELECTION, 3 DISTRIBUTION, " +
+			"4 OPERATION, 5 CONCILIATION, 6 RESTARTING, 7 SHUTTING_DOWN, 8 FINAL.",
 	},
 	degraded: {
 		name:   "supvisors_degraded",

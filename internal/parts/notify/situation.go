@@ -185,7 +185,8 @@ func (s *situation) assignToProgram(one *sighting) {
 	}
 	one.key, one.isProgramFailure = programKey(name), true
 	app := s.programs.Application(name.Group)
-	if !isReplicated && one.witness != "" && (app == nil || !app.Rules.Managed) {
+	isManaged := app != nil && app.Rules.Managed
+	if !isReplicated && one.witness != "" && !isManaged {
 		one.key += "@" + one.witness // Without rules, the processes of one name on several nodes are independent.
 	}
 	switch {
@@ -277,10 +278,12 @@ func (s *situation) ofAlarm(r history.Record) sighting {
 func concerns(section config.Notify, one *sighting) bool {
 	p := &one.problem
 	isOfProgram := p.Name != "" && !p.Check.Traits().NamesNode && p.Check != doctor.Behind
+	hasGroup := isOfProgram || p.App != ""
+	isOfListedGroup := hasGroup && slices.Contains(section.Groups, one.app())
 	switch {
 	case p.Check == doctor.Notify && strings.HasPrefix(p.Problem, "[notify:"+section.Name+"]"):
 		return false // The message could arrive only when it is no longer true.
-	case section.Groups != nil && (!isOfProgram && p.App == "" || !slices.Contains(section.Groups, one.app())):
+	case section.Groups != nil && !isOfListedGroup:
 		return false
 	case !isOfProgram || one.event == config.NotifyRolloutFailed:
 		return true

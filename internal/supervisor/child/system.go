@@ -186,7 +186,9 @@ func (s *System) spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	files = append(files, uintptr(s.execErrors.write))
 	var setup *setupPipe
-	cmd.Await = cmd.Await && (resourceSettingsOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil || cmd.attachment != nil)
+	if cmd.Await { // There is something to wait for only if the child has setup steps.
+		cmd.Await = resourceSettingsOf(cmd) != nil || cmd.Box != nil || cmd.Guard != nil || cmd.attachment != nil
+	}
 	if cmd.Await {
 		setup, err = newSetupPipe()
 		if err != nil {
@@ -205,7 +207,9 @@ func (s *System) spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	for image := range newShim(cmd).execAttempts(cmd, files) {
 		// Without a freezer, a pause uses SIGSTOP. If the daemon then dies, the kernel sends SIGHUP to the stopped
 		// process groups of the daemon's session.
-		image.LeadsSession = image.LeadsSession || cmd.app != "" && !cgroup.CanFreeze(cmd.cgroup)
+		if !image.LeadsSession && cmd.app != "" {
+			image.LeadsSession = !cgroup.CanFreeze(cmd.cgroup)
+		}
 		c.pid, c.execAt, err = s.start(ctx, image, cmd.Record, c.exited)
 		if err == nil || ctx.Err() != nil {
 			break

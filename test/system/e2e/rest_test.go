@@ -86,7 +86,8 @@ func TestREST(t *testing.T) {
 		{"metrics of the node without a login", nil, "GET", node + "/metrics", nil, 401, "Unauthorized\n"},
 		{"the socket of the node", socket, "GET", file + "/supervisor/getState", nil, 200, running},
 		{"a listener", nil, "GET", own + "/supervisor/getState", []string{"Authorization", "r:q"}, 200, running},
-		{"a listener with the login of another", nil, "GET", own + "/supervisor/getState", []string{"Authorization", "u:p"}, 401, unauthorized},
+		{"a listener with the login of another", nil, "GET", own + "/supervisor/getState",
+			[]string{"Authorization", "u:p"}, 401, unauthorized},
 		{"a listener without its prefix", nil, "GET", "http://127.0.0.1:" + open + "/supervisor/getState", []string{"Authorization", "r:q"}, 404, ""},
 		{"a rich fault", nil, "GET", own + "/supervisor/getProcessInfo/x", []string{"Authorization", "r:q"}, 404, `{"message": "BAD_NAME: x", "code": 10}` + "\n"},
 		{"a plain fault", nil, "GET", node + "/supervisor/getProcessInfo/x", []string{"Authorization", "u:p"}, 400, `{"message": "BAD_NAME: x", "code": 10}` + "\n"},
@@ -104,7 +105,8 @@ func TestREST(t *testing.T) {
 		{"Swagger", unix, "GET", file + "/swagger/", nil, 200, ""},
 	} {
 		got := send(t, tt.client, tt.verb, tt.url, tt.headers...)
-		if got.code != tt.code || tt.text != "" && got.text != tt.text {
+		hasWrongText := tt.text != "" && got.text != tt.text
+		if got.code != tt.code || hasWrongText {
 			t.Errorf("%s: %d %.200s", tt.name, got.code, got.text)
 		}
 	}

@@ -18,7 +18,8 @@ func adoptAccess(staged, data *os.File) (err error) {
 		return err
 	}
 	mode := to.Mode & 0o777
-	isAsCreated := mode == closedMode || mode == openMode && int(to.Uid) == os.Geteuid()
+	isOwnAndOpen := mode == openMode && int(to.Uid) == os.Geteuid()
+	isAsCreated := mode == closedMode || isOwnAndOpen
 	if isAsCreated && os.Geteuid() == 0 { // Other daemons keep the directory in their private state folder.
 		mode = closedMode
 	}

@@ -66,7 +66,9 @@ func openData(path string, creates bool) (dir *os.File, err error) {
 	err = safepath.At(path, func(parent int, name string) error {
 		var stat unix.Stat_t
 		err := unix.Fstatat(parent, name, &stat, unix.AT_SYMLINK_NOFOLLOW)
-		if err == nil && stat.Mode&unix.S_IFMT == unix.S_IFLNK && (stat.Uid == 0 || int(stat.Uid) == os.Geteuid()) {
+		isLink := err == nil && stat.Mode&unix.S_IFMT == unix.S_IFLNK
+		hasTrustedOwner := stat.Uid == 0 || int(stat.Uid) == os.Geteuid()
+		if isLink && hasTrustedOwner {
 			dir, err = safepath.OpenDir(path)
 			return err
 		}

@@ -42,7 +42,8 @@ type Snapshot struct {
 	WasHarmless bool `json:"harmless,omitempty"`
 	// HasDeletedFiles is true if the snapshot has the files of a shared path that the deploy has emptied.
 	HasDeletedFiles bool `json:"deleted_files,omitempty"`
-	// Lacks lists the paths that the deploy has added to the option shared, and whose files were still in a version's folder.
+	// Lacks lists the paths that the deploy has added to the option shared, and whose files were still in a
+	// version's folder.
 	Lacks []string `json:"lacks,omitempty"`
 }
 

@@ -119,7 +119,8 @@ func (d Dir) adviseSharing(items []string) string {
 				link, d.Path, sharedFolder)
 		}
 		if strings.Contains(item, ",") || len(items) >= maxNamed { // The option cannot name these files.
-			return "add their folder to shared, if it has no code that changes; otherwise make the app write to a shared folder"
+			return "add their folder to shared, if it has no code that changes; " +
+				"otherwise make the app write to a shared folder"
 		}
 		if findCovering(shared, path.Clean(item)) == "" {
 			isCovered := func(other string) bool { return findCovering([]string{item}, other) != "" }

@@ -34,7 +34,8 @@ func newLiveData(ctx context.Context, dir Dir, items []string, sources ...string
 	shipped := func(folder string) archive.Index {
 		if _, isRead := indexes[folder]; !isRead {
 			indexes[folder] = dir.indexLater(ctx, folder, func(name string) bool {
-				return slices.ContainsFunc(items, func(item string) bool { return strings.HasPrefix(name, path.Clean(item)) })
+				isPrefix := func(item string) bool { return strings.HasPrefix(name, path.Clean(item)) }
+				return slices.ContainsFunc(items, isPrefix)
 			})()
 		}
 		return indexes[folder]

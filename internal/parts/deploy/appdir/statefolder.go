@@ -21,7 +21,8 @@ func (r Records) CloseStateFolder(name string, f Folder, uid int, readers sandbo
 	return f.change("restrict access to", func(folder *os.File, info *unix.Stat_t) error {
 		apply := readers.Admit
 		isUnused := info.Uid == 0 && uid != 0 // A start would have changed the owner.
-		if info.Mode&0o007 == 0o005 && (!isKnown || isUnused) {
+		isOpenToOthers := info.Mode&0o007 == 0o005
+		if isOpenToOthers && (!isKnown || isUnused) {
 			apply = readers.CloseToOthers
 		}
 		if err := apply(folder); err != nil || isKnown {

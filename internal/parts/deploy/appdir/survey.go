@@ -37,7 +37,9 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 		if at.place == survey.InVersion {
 			return findCovering(carried, e.name) != ""
 		}
-		isKept := findCovering(s.Dir.Shared, e.name) != "" || !e.isFolder() && findCovering(dropped, e.name) == ""
+		staysShared := findCovering(s.Dir.Shared, e.name) != ""
+		isUnaffectedFile := !e.isFolder() && findCovering(dropped, e.name) == ""
+		isKept := staysShared || isUnaffectedFile
 		return at.isShared && c.SwitchesVersion() && isKept
 	}
 	var tallies []*tally
@@ -104,7 +106,8 @@ func (w *walker) keepOnlyDropped(items []string) {
 		case at.place == survey.InHome:
 			return !slices.Contains(listHomes(*w.From.App), at.path) || slices.Contains(listHomes(*d.App), at.path)
 		case at.isShared:
-			kept := slices.DeleteFunc(slices.Clone(d.Shared), func(item string) bool { return findCovering(items, item) != "" })
+			isCovered := func(item string) bool { return findCovering(items, item) != "" }
+			kept := slices.DeleteFunc(slices.Clone(d.Shared), isCovered)
 			at.remedy = fmt.Sprintf("set shared=%s in [app:%s] to keep using it",
 				survey.FormatOption(slices.Concat(kept, slices.Sorted(slices.Values(items)))), d.Name)
 			return len(items) == 0

@@ -215,8 +215,11 @@ func TestDemo(t *testing.T) {
 	}
 	wait.Until(t, time.Minute, "another Master, and the shop runs without the lost node", func() bool {
 		var s state
-		return call(t, survivor, "supvisors.get_supvisors_state", &s) == nil && s.Name == "OPERATION" &&
-			s.Master != "" && s.Master != victim && allRunning(t, survivor, victim)
+		if call(t, survivor, "supvisors.get_supvisors_state", &s) != nil {
+			return false
+		}
+		hasNewMaster := s.Master != "" && s.Master != victim
+		return s.Name == "OPERATION" && hasNewMaster && allRunning(t, survivor, victim)
 	})
 	d.readUntil(t, `my_movies:movie_server has moved from node1 to node[23]`)
 	d.readUntil(t, `Master: node2`)

@@ -87,8 +87,9 @@ func TestReadme(t *testing.T) {
 	s.Play(t, "Try a wrong node")
 	for name, port := range homePorts {
 		for _, other := range []string{"61101", "61102", "61103"} {
-			if err := s.Call(t, other, "supervisor.startProcess", nil, "scen1:"+name); err == nil || other != port &&
-				!strings.Contains(err.Error(), "BAD_NAME") {
+			err := s.Call(t, other, "supervisor.startProcess", nil, "scen1:"+name)
+			isWrongError := err != nil && other != port && !strings.Contains(err.Error(), "BAD_NAME")
+			if err == nil || isWrongError {
 				t.Errorf("start of %s on %s: %v", name, other, err)
 			}
 		}
