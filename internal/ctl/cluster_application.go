@@ -22,6 +22,9 @@ func callForApplications(ctx context.Context, c *control, in *invocation) error 
 		if err := c.callAndPrint(ctx, name, name+" "+in.resultPrefix, in.method, append(args, name)...); err != nil {
 			return err
 		}
+		if in.strategies != nil {
+			c.adviseOnIncompleteStart(ctx, name)
+		}
 	}
 	return nil
 }

@@ -64,6 +64,11 @@ prepare() {
 	rm "$d/flags/migrated"
 }
 
+# restart_application succeeds as in Supvisors, so a terminal gets a warning.
+prepare failed
+said=$(on_terminal "$SUPERVISORCTL" -s "http://127.0.0.1:$((port + 1))" -u ops -p case-password restart_application CONFIG erp)
+[[ $said == *"a required program of erp has not started"* ]] || wrong "restart_application does not warn: $said"
+
 # Each row has the state before, the part that is broken, a pattern for the report, and the front end.
 while read -ru 3 before broken report front_end; do
 	echo "$before $broken: $front_end"
