@@ -132,6 +132,8 @@ type Core struct {
 	afterStop []restart
 	// recentStarts lists the starts that have just succeeded, so that resolveDoubleStarts can still check them.
 	recentStarts []*command
+	// missedStops lists the stops that lost nodes have not confirmed.
+	missedStops []missedStop
 	failures     failureHandler
 	lost         []loss
 	// frozen is the union of the Frozen records of all nodes. reviewFrozen maintains it.

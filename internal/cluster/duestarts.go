@@ -25,6 +25,8 @@ type downtime struct {
 	RemovedFrom string `json:"removed_from,omitempty"`
 	// Args holds the extra arguments of the forgotten run.
 	Args string `json:"args,omitempty"`
+	// PredecessorsAtFailure is nil unless the local node has seen the process fail as a step; see prematuresteps.go.
+	PredecessorsAtFailure *int `json:"predecessors_at_failure,omitempty"`
 }
 
 // trackDowntime updates the downtime of a process before a node's new status is stored. Both infos may be nil.
@@ -36,6 +38,9 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 		// A node that was unreachable may report a run that is later than the forgotten one.
 		if p.downtime.IsRunForgotten && info.Change > p.changeCount() {
 			p.downtime.IsRunForgotten = false
+		}
+		if old != nil && old.State.IsRunning() && info.crashed() {
+			c.noteStepFailure(p)
 		}
 	case len(p.running) > 0:
 	case old == nil:
@@ -259,10 +264,11 @@ func (c *Core) hasNodeFor(p *proc) bool {
 }
 
 // hasFailedByItself reports whether the last run of a process has failed on a node that still reports the failure.
+// The failure of a premature step does not count.
 func (c *Core) hasFailedByItself(p *proc) bool {
 	last := c.latestInfo(p)
 	endedWithNode := last.SpawnErrKind == process.SpawnErrNodeLost || last.EndsWithNode
-	return last.crashed() && !endedWithNode && !p.downtime.IsRunForgotten
+	return last.crashed() && !endedWithNode && !p.downtime.IsRunForgotten && !c.wasPremature(p)
 }
 
 // wasStoppedByCluster reports whether a failure strategy or a conciliation has stopped a process for good. A forced

@@ -18,6 +18,7 @@ const conciliationPause = 5 * time.Second
 func (c *Core) runStateMachine() {
 	for range maxTransitions {
 		c.reviewFrozen()
+		c.repeatMissedStops()
 		c.runJobs()
 		before := c.state()
 		want := c.nextState()

@@ -155,6 +155,16 @@ func (j *job) recordStepRun(cmd *command) {
 	}
 }
 
+// onlyRepeatsSteps reports whether all remaining commands of a job repeat steps.
+func (j *job) onlyRepeatsSteps() bool {
+	for cmd := range j.commands() {
+		if !cmd.isPreparation {
+			return false
+		}
+	}
+	return true
+}
+
 // isNeedlessPreparation reports whether a command repeats a step for a host that is gone or is prepared already. n is
 // the result of the command's placement.
 func (c *Core) isNeedlessPreparation(cmd *command, n *node) bool {
@@ -186,9 +196,11 @@ func (c *Core) planRepeatedSteps(j *job, cause Cause) {
 	}
 	c.assignNumbered(j.app)
 	mayChangeHost := j.app.staysTogether() && j.isBusy()
+	// An application that never starts by itself may be a one-off job, such as the restore of a backup.
+	isAutomatic := j.app.rules.StartSequence > 0
 	for _, step := range steps {
 		n := c.pinnedNode(step)
-		isOutdated := n != nil && c.preparingNode(step, n) != nil
+		isOutdated := isAutomatic && n != nil && c.preparingNode(step, n) != nil
 		isNeededNow := isOutdated && (step.endsSequence() || c.hasLaterApplicationOn(j.app, n))
 		if mayChangeHost || isNeededNow {
 			j.add(step.rules.StartSequence, newPreparation(step, nil, cause))

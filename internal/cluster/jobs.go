@@ -411,7 +411,7 @@ func (c *Core) failCommand(s *sequencer, j *job, cmd *command, reason string) {
 	if cmd.proc.state != process.Running {
 		c.forceState(cmd.proc, process.Fatal, reason)
 	}
-	c.applyStartingFailure(j, cmd.proc)
+	c.applyStartingFailure(j, cmd)
 }
 
 // notifyJobs passes a change of a process on a node to the current commands. It reports whether the change made
@@ -450,7 +450,7 @@ func (c *Core) loseCommands(isLost func(*command) bool) {
 				case cmd.cause.Kind == ByFailure:
 					c.recordLoss(cmd.proc)
 				default:
-					c.applyStartingFailure(j, cmd.proc)
+					c.applyStartingFailure(j, cmd)
 				}
 			}
 		}
@@ -475,6 +475,7 @@ func (c *Core) relocateStarts(gone *node) {
 // another node does not cover a loss, because it may concern only a duplicate.
 func (c *Core) loseJobs(gone []*node) {
 	for _, n := range gone {
+		c.recordMissedStops(n)
 		c.moveTogether(n)
 		c.relocateStarts(n)
 		c.loseCommands(func(cmd *command) bool { return cmd.node == n })

@@ -276,26 +276,12 @@ func (c *Core) requestStopApplication(r StopApplication, cause Cause) (*pendingR
 	})
 }
 
-// watchStops remembers where the processes are up. The returned function reports whether such a node has fallen silent
-// and was lost before it confirmed the stop of a process, which may therefore still run.
-func watchStops(procs []*proc) (isUnconfirmed func(*proc) bool) {
-	before := map[*proc][]*node{}
-	for _, p := range procs {
-		before[p] = p.upNodes()
-	}
-	return func(p *proc) bool {
-		return slices.ContainsFunc(before[p], func(n *node) bool {
-			return n.isSuspected && p.infos[n] != nil && p.infos[n].SpawnErrKind == process.SpawnErrNodeLost
-		})
-	}
-}
-
 func (c *Core) requestRestartApplication(r RestartApplication, cause Cause) (*pendingRequest, any, error) {
 	app, err := c.lookupApplication(r.Name)
 	if err != nil {
 		return nil, nil, err
 	}
-	isSameRun := snapshotRuns(app.procs)
+	mayStillRun := watchOldCopies(app.procs)
 	c.recordUnsequencedStop(app, cause)
 	c.recordApplicationRequest(app, IntentRun, cause)
 	c.restartApplication(app, r.Strategy, cause)
@@ -304,7 +290,7 @@ func (c *Core) requestRestartApplication(r RestartApplication, cause Cause) (*pe
 		return nil, nil, fault(AbnormalTermination, "failed to restart %s", r.Name)
 	}
 	return c.replyOrWait(r.Wait, app, func() (any, error) {
-		if err := processErrors(StillRunning, app.procs, isSameRun); err != nil {
+		if err := processErrors(StillRunning, app.procs, mayStillRun); err != nil {
 			return nil, err
 		}
 		if app.state == ApplicationStopped {
@@ -440,7 +426,7 @@ func (c *Core) requestRestartProcesses(r RestartProcesses, cause Cause) (*pendin
 	if len(procs) == 0 {
 		return nil, true, nil
 	}
-	isSameRun := snapshotRuns(procs)
+	mayStillRun := watchOldCopies(procs)
 	c.recordProcessRequest(procs, IntentRun, cause)
 	for _, p := range procs {
 		c.restartProcess(p, r.Strategy, r.ExtraArgs, false, cause)
@@ -450,7 +436,7 @@ func (c *Core) requestRestartProcesses(r RestartProcesses, cause Cause) (*pendin
 		return nil, nil, fault(AbnormalTermination, "failed to restart %s", r.Namespec)
 	}
 	return c.replyOrWait(r.Wait, procs[0].app, func() (any, error) {
-		if err := processErrors(StillRunning, procs, isSameRun); err != nil {
+		if err := processErrors(StillRunning, procs, mayStillRun); err != nil {
 			return nil, err
 		}
 		return true, checkRunning(procs)

@@ -492,3 +492,15 @@ func TestStopOnSilentNodeFails(t *testing.T) {
 		}
 	}
 }
+
+func TestRestartOnSilentNodeFails(t *testing.T) {
+	l := operation(t, shopRules, nil, "shop:db", "shop:web")
+	l.process("n3", "shop:web", process.Starting, process.Running)
+	l.ask(RestartProcesses{Namespec: "shop:web", Wait: true})
+	l.step(PeerSuspected{Identifier: "n3", IsSuspected: true})
+	l.step(PeerLeft{Identifier: "n3", Reason: "it does not respond"})
+	l.process("n1", "shop:web", process.Starting, process.Running)
+	if got, want := l.answer(l.asked), "STILL_RUNNING: processes=['shop:web']"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -28,7 +28,7 @@ func (c *Core) retryOnOtherNode(j *job, cmd *command, reason string) {
 	j.current = without(j.current, cmd)
 	// Another node ordered this start, and that node is responsible for the retry.
 	if cmd.hasStarted && !cmd.isOrderedHere {
-		c.applyStartingFailure(j, cmd.proc)
+		c.applyStartingFailure(j, cmd)
 		return
 	}
 	cmd.failedOn.add(cmd.node, reason)
@@ -93,7 +93,7 @@ func (c *Core) giveUpStart(j *job, cmd *command, rejected rejections) {
 		c.deferRest(j)
 		return
 	}
-	c.applyStartingFailure(j, p)
+	c.applyStartingFailure(j, cmd)
 }
 
 // triedFilter rejects the nodes on which the start has already failed, giving the reason for each failure.

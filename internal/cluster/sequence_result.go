@@ -67,6 +67,10 @@ func (r *sequenceRun) stopOutcomes() []SequenceOutcome {
 		if r.isSameRun(m.proc) {
 			return SequenceOutcome{Process: m.proc.ns, Status: SequenceFailed, Reason: "it has not stopped"}
 		}
+		if r.isUnconfirmed(m.proc) {
+			const reason = "it may still run, because its node does not respond"
+			return SequenceOutcome{Process: m.proc.ns, Status: SequenceFailed, Reason: reason}
+		}
 		return SequenceOutcome{Process: m.proc.ns, Status: SequenceSucceeded}
 	})
 }

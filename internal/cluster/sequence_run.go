@@ -14,6 +14,8 @@ type sequenceRun struct {
 	members []*sequenceMember
 	// isSameRun reports whether a process still has a copy that ran before the request.
 	isSameRun func(*proc) bool
+	// isUnconfirmed reports whether a silent node was lost with such a copy.
+	isUnconfirmed func(*proc) bool
 }
 
 // sequenceMember is one target of a sequenceRun.
@@ -33,7 +35,9 @@ type sequenceMember struct {
 
 // newSequenceRun checks the targets of a request, and notes their state.
 func (c *Core) newSequenceRun(app *application, r RunSequence) (*sequenceRun, error) {
-	run := &sequenceRun{app: app, mode: r.Mode, isSameRun: snapshotRuns(app.procs)}
+	run := &sequenceRun{
+		app: app, mode: r.Mode, isSameRun: snapshotRuns(app.procs), isUnconfirmed: watchStops(app.procs),
+	}
 	isListed := map[*proc]bool{}
 	for _, target := range r.Targets {
 		p := app.find(target.Process)

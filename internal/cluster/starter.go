@@ -247,7 +247,7 @@ func (c *Core) updateStart(j *job, cmd *command) (failed bool) {
 	j.current = without(j.current, cmd)
 	if failed {
 		c.log(Warn, "process %s did not start on %s: it is %s", cmd.proc.ns, cmd.node, info.State)
-		c.applyStartingFailure(j, cmd.proc)
+		c.applyStartingFailure(j, cmd)
 	} else {
 		j.started = append(j.started, cmd)
 		c.watchForDoubleStart(cmd)
@@ -329,7 +329,7 @@ func (c *Core) endWait(j *job, cmd *command, missing string) {
 	switch {
 	case !p.holdsUpSequence():
 	case isStopped:
-		c.applyStartingFailure(j, p)
+		c.applyStartingFailure(j, cmd)
 	default:
 		c.log(Warn, "application %s: start aborted, %s is required and is not ready; the start continues when that "+
 			"process is ready", j.app.name, p.ns)
@@ -338,11 +338,17 @@ func (c *Core) endWait(j *job, cmd *command, missing string) {
 }
 
 // applyStartingFailure applies the starting_failure_strategy of a required process to the rest of its job.
-func (c *Core) applyStartingFailure(j *job, p *proc) {
+func (c *Core) applyStartingFailure(j *job, cmd *command) {
+	p := cmd.proc
 	if !p.rules.Required {
 		return
 	}
-	switch p.rules.StartingFailure {
+	strategy := p.rules.StartingFailure
+	// A repeated step for which no start waits must not take down an application that works.
+	if strategy == rules.StartingFailureStop && cmd.isPreparation && j.onlyRepeatsSteps() {
+		strategy = rules.StartingFailureAbort
+	}
+	switch strategy {
 	case rules.StartingFailureAbort:
 		c.log(Warn, "application %s: start aborted, %s is required and did not start", j.app.name, p.ns)
 		j.planned = map[int][]*command{}
