@@ -8,7 +8,7 @@ NODES ?= 5
 TIME ?= 1m
 MINUTES ?= 20
 APPS ?= django node ruby php go
-RELEASES ?= 73eea01c f4466b3b 6b3611c5
+RELEASES ?= bdf2ba0a 73eea01c f4466b3b 6b3611c5
 
 PARTS = long race sim sim-new planted fuzz faults nemesis links steady pairs apps stacks ansible peer upgrade packages systemd platforms \
 	windows cross-client bench vulncheck

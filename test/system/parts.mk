@@ -2,7 +2,7 @@
 include test/common.mk
 
 # Each release takes minutes to compile, so the starts from the older ones are left to make nightly.
-RELEASES ?= bdf2ba0a
+RELEASES ?= 51f60cf3
 
 .PHONY: all browser daemons upgrade skipped blackbox
 

@@ -11,16 +11,17 @@ import (
 
 // These are the commits of the releases that the tests upgrade from.
 const (
-	releaseWithSets    = "6b3611c5"
-	releaseWithApps    = "f4466b3b"
-	releaseWithDomains = "73eea01c"
-	releaseWithData    = "bdf2ba0a"
+	releaseWithSets      = "6b3611c5"
+	releaseWithApps      = "f4466b3b"
+	releaseWithDomains   = "73eea01c"
+	releaseWithData      = "bdf2ba0a"
+	releaseWithSnapshots = "51f60cf3"
 )
 
 // skipUnlessChosen skips the test unless the variable UPGRADE, which make sets to RELEASES, lists the commit.
 func skipUnlessChosen(t *testing.T, commit string) {
 	t.Helper()
-	known := []string{releaseWithData, releaseWithDomains, releaseWithApps, releaseWithSets}
+	known := []string{releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithApps, releaseWithSets}
 	chosen := strings.Fields(os.Getenv("UPGRADE"))
 	for _, name := range chosen {
 		if !slices.Contains(known, name) {
@@ -60,6 +61,7 @@ func buildRelease(t *testing.T, commit string) string {
 	run(t, source, "tar", "xf", "source.tar")
 	// The folder gets its name only when it is complete, so that an interrupted build is not taken for a cached one.
 	partial := cached + ".partial"
+	// The build inherits the GOFLAGS of make, so it reuses the compiled standard library and dependencies.
 	run(t, source, "go", "build", "-trimpath", "-buildvcs=false", "-o", partial+"/", "./supvisors", "./supervisorctl")
 	if err := os.Rename(partial, cached); err != nil {
 		t.Fatal(err)
