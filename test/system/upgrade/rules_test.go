@@ -83,6 +83,8 @@ stopwaitsecs=0
 startsecs=0
 `
 
+const ledgerRows = "ledger/current/data/rows"
+
 // TestUpgradeWithRulesAndSnapshot upgrades a cluster with a rules application, its finished steps, two exclusive
 // programs and a snapshot. No program may restart, and no step may run again.
 //
@@ -97,7 +99,14 @@ func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
 	c := formCluster(t, released)
 	c.Shared.Write("program", program)
 	c.remote(oldCtl, "deploy", c.writeLedger("v1"), "--soak", "0")
-	c.remote(oldCtl, "deploy", c.writeLedger("v2"), "--soak", "0")
+	var snapshots []string
+	update := c.writeLedger("v2")
+	c.Until("a deploy has taken a snapshot, which it skips if the machine is too busy", func() bool {
+		c.Nodes[1].Write(ledgerRows, "v1")
+		c.remote(oldCtl, "deploy", update, "--soak", "0")
+		snapshots = c.listSnapshots(oldCtl, 1)
+		return len(snapshots) > 0
+	})
 	c.remote(oldCtl, "apply", c.writePlant(), "--yes", "--soak", "0")
 	c.Until("the last program of the rules runs", func() bool { return c.countStarts()["antenna"] > 0 })
 	master := c.AwaitAgreement(0, 1, 2)
@@ -105,9 +114,8 @@ func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
 	if want.starts["mount"] != 1 || want.starts["migrate"] != 1 {
 		t.Fatalf("starts before the upgrade: got %v, want one of each step", want.starts)
 	}
-	snapshots := c.listSnapshots(oldCtl, 0)
-	if len(snapshots) == 0 || len(want.tokens) != 2 {
-		t.Fatalf("got the snapshots %v and the leases %v, want a snapshot and two leases", snapshots, want.tokens)
+	if len(want.tokens) != 2 {
+		t.Fatalf("leases before the upgrade: got %v, want two", want.tokens)
 	}
 
 	for i, node := range c.Nodes {
@@ -147,7 +155,7 @@ func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
 	}
 	c.checkActivity(want)
 
-	t.Log("the snapshot of the old release brings back the data from before the second deploy")
+	t.Log("the snapshot of the old release brings back the data from before the last deploy")
 	c.checkLedger("v2")
 	c.remote(newCtl, "data", "restore", "ledger", "--from", snapshots[0], "--yes")
 	c.checkLedger("v1")
@@ -199,7 +207,7 @@ func (c cluster) writeLedger(version string) string {
 // checkLedger checks the data of the app ledger.
 func (c cluster) checkLedger(want string) {
 	c.T.Helper()
-	if got := c.Nodes[1].Read("ledger/current/data/rows"); got != want {
+	if got := c.Nodes[1].Read(ledgerRows); got != want {
 		c.T.Errorf("data of the ledger: got %q, want %q", got, want)
 	}
 }
