@@ -277,7 +277,7 @@ func TestNoVote(t *testing.T) {
 	l.peerModes("n2", l.modes(Operation, "n1").with("n3", InstanceChecked))
 	for _, when := range []string{"at first", "after it was lost"} {
 		l.wait(disagreementTimeout)
-		if v := l.c.View(); v.Instance("n3").Problem != "n2 receives no messages from it" || v.Instance("n2").Problem != "" {
+		if v := l.c.View(); v.Instance("n3").Problem != "n2 has not admitted it yet" || v.Instance("n2").Problem != "" {
 			t.Errorf("%s: n3 has the trouble %q, n2 %q", when, v.Instance("n3").Problem, v.Instance("n2").Problem)
 		}
 		l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
