@@ -29,7 +29,7 @@ test-system: build
 # That needs a C compiler. The tags keep the lookups of names and users as they are in a static binary.
 RACE = -race -tags netgo,osusergo
 # These tests take minutes under the race detector because of their bulk data. Only make nightly runs them with it.
-BULK_TESTS = ^Test(BetweenFiles|Packed|LongLines|MaxRead|FileIsBounded)$$
+BULK_TESTS = ^Test(LongLines|MaxRead)$$
 race: build
 	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -timeout 30m -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
 		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // fileText is a Text that stands in for an open log file.
@@ -52,6 +54,7 @@ func longTable(t *testing.T, text string) (table *Table, open *atomic.Int32) {
 // A streamed response must equal the response that is encoded at once, and Table.Call must return the same
 // value.
 func TestLongAnswers(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	text := strings.Repeat("a line <é> 日本 \xff\n", 400_000) // Chunk boundaries fall inside characters.
 	table, open := longTable(t, text)
 	server := httptest.NewServer(&Handler{Table: table})

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // formulaProcesses lists the test processes. Those with upper-case names count as down.
@@ -145,6 +147,7 @@ func TestParseFormulaErrors(t *testing.T) {
 }
 
 func TestParseFormulaNesting(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	text := func(n int) string { return strings.Repeat("(", n) + "'web'" + strings.Repeat(")", n) }
 	if got, err := evalFormula(t, text(maxNesting-1)); err != nil || !got {
 		t.Errorf("%v, error %v", got, err)

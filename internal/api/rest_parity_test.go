@@ -14,6 +14,7 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -76,6 +77,7 @@ func timeless(v any) any {
 // Each method must return the same value or fault through XML-RPC, its own REST route and the generic REST
 // route. The value must match the OpenAPI document.
 func TestRowsThroughBothDoors(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	methods, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
 	for _, name := range methods.table.Names() {
 		m, _ := methods.table.Lookup(name)

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 const (
@@ -48,6 +50,7 @@ startsecs=0
 // TestAgainstSupervisor runs this client and Supervisor's client against the real Supervisor daemon, and
 // compares their output. The steps share the daemon's state, so commands that change the state come in pairs.
 func TestAgainstSupervisor(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	if _, err := os.Stat(peerDaemon); err != nil {
 		t.Skip("needs Supervisor: sudo apt-get install supervisor")
 	}

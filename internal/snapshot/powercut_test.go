@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // watchSyncs records the state of each file and folder when it is synced. The returned function simulates a power cut:
@@ -42,6 +44,7 @@ func (f *fixture) watchSyncs() (cutPower func(dir string)) {
 }
 
 func TestPowerCutAfterSuccessLosesNothing(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	for _, uploads := range []int{2, maxSingleSyncs} {
 		t.Run(fmt.Sprint(uploads, " uploads"), func(t *testing.T) {
 			f := newFixture(t)

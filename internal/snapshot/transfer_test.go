@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 func TestMoveSendsOnlyTheRest(t *testing.T) {
@@ -95,6 +97,7 @@ func TestEqualsComparesOnlyContent(t *testing.T) {
 }
 
 func TestRandomChanges(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	f := newFixture(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	f.beforePause = func() { f.changeAtRandom(random) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // slowJob runs for 60 seconds and fails. Its first run begins after 100 seconds.
@@ -152,6 +153,7 @@ func TestAppJobOnOutdatedNode(t *testing.T) {
 
 // TestAppJobUnderRandomDeploys checks that no sequence of deploys, rollbacks and upgrades moves or ends a run.
 func TestAppJobUnderRandomDeploys(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	for seed := range uint64(10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withAppJob(t, slowJob, func(t *testing.T, w *jobWorld) {

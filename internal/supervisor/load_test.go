@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // TestChangesSideBySide runs concurrent clients that add, remove, start, stop and resize the same groups, and
@@ -121,6 +122,7 @@ func manyGroups(tb testing.TB) (apply func(n int), s *Supervisor) {
 // TestUpdateGrowsWithTheGroups compares the cost per group for 1,000 and 10,000 groups. It measures
 // allocations, which do not depend on the machine's speed.
 func TestUpdateGrowsWithTheGroups(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	perGroup := func(n int) float64 {
 		apply, _ := manyGroups(t)
 		var before, after runtime.MemStats

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // largeSources are templates for input files of any size. In each repeated entry, %[1]d is the entry's number.
@@ -47,6 +49,7 @@ func writeLarge(tb testing.TB, i, n int) string {
 
 // TestImportIsLinear measures work in allocated bytes, which do not depend on the load of the machine.
 func TestImportIsLinear(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	for i, source := range largeSources {
 		t.Run(source.name, func(t *testing.T) {
 			allocated := func(n int) uint64 {

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // TestRestLasts checks that RunUntilIdle does not return too early: nothing may happen if the simulation
 // continues.
 func TestRestLasts(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	for s := uint64(1); s <= 40; s++ {
 		sim := newSim(t, 5*int(s%2), s)
 		if s%4 == 0 {

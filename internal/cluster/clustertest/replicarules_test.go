@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
@@ -331,6 +332,7 @@ func TestSupvisorsRequestsForReplicas(t *testing.T) {
 
 // The orders for many replicas take longer than the timeout of a single order.
 func TestManyReplicasOnSlowNodes(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	const count = 180
 	l := newReplicaLab(t)
 	l.w.Quiet()

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
@@ -227,6 +228,7 @@ func TestScaleAdoptsSpare(t *testing.T) {
 
 // TestSpareWithLostMaster loses the Master after each event of a command.
 func TestSpareWithLostMaster(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	for name, begin := range map[string]func(*spareLab){
 		"restart":               func(l *spareLab) { l.restartFrom("n3", false) },
 		"restart on the Master": func(l *spareLab) { l.restartFrom("n1", false) },

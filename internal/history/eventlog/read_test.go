@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 func parse(t testing.TB, query string) *Selection {
@@ -210,6 +212,7 @@ func TestLimitsOfAgeAndCount(t *testing.T) {
 
 // TestFileIsBounded writes twenty times what the log keeps.
 func TestFileIsBounded(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	const total, bound = 200_000, 12 << 20
 	path := newPath(t)
 	l, _ := open(t, path, Limits{})

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 func newFile(t *testing.T) *File {
@@ -173,6 +174,7 @@ func TestBackward(t *testing.T) {
 
 // TestLongest checks that an overlong line is skipped and not held in memory.
 func TestLongest(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	f := newFile(t)
 	add(t, f, "a")
 	if err := os.Truncate(f.Path, 3*maxLineSize); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // node simulates a daemon whose programs have the usage that the test specifies.
@@ -364,6 +365,7 @@ func TestPlace(t *testing.T) {
 
 // TestSize records two weeks of constantly changing usage and checks the size of the file.
 func TestSize(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	const programs, most = 20, 1 << 20
 	chance := rand.New(rand.NewPCG(1, 2))
 	file := filepath.Join(t.TempDir(), "usage.jsonl")

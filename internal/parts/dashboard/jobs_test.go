@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/internal/testutil/handlertest"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -319,6 +320,7 @@ func TestUpdateJob(t *testing.T) {
 
 // The numbers of running and of retained jobs are limited, and a running job is never discarded.
 func TestJobBounds(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	l := newLab(t, "")
 	if _, err := l.jobs.start(by(t, "u"), JobRequest{}, nil); err == nil {
 		t.Error("a job was taken before there was anybody to do it")

@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // python returns an interpreter that has the module, or skips the test.
@@ -187,6 +189,7 @@ func TestPythonZMQComesBack(t *testing.T) {
 
 // TestPythonMany checks that four kinds of clients receive all messages in order while a fifth reads nothing.
 func TestPythonMany(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	h := NewHub()
 	web, _ := serve(t, quiet(h))
 	zero, _ := serve(t, NewZMQ(h, slog.New(slog.DiscardHandler)))

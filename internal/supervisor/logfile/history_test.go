@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // historyOf writes the files of a log, newest first and one hour apart. Names that end in .gz are compressed.
@@ -210,6 +212,7 @@ func TestLongLines(t *testing.T) {
 
 // A compressed file that is larger than the in-memory window can be read backwards too.
 func TestPacked(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	var text strings.Builder
 	for i := 0; text.Len() < gzipWindow*5/2; i++ {
 		fmt.Fprintf(&text, "line %d\n", i)
@@ -289,6 +292,7 @@ func TestBetween(t *testing.T) {
 
 // Lines without timestamps are selected by their files' modification times: 12:00, 11:00 and 10:00.
 func TestBetweenFiles(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	big := strings.Repeat("the same again\n", maxUnstamped/5)
 	for name, h := range map[string]*History{"small": openHistory(t, historyOf(t, "three\n", "two\n", "one\n")),
 		"large": openHistory(t, historyOf(t, "three\n"+big, "two\n"+big, "one\n"+big))} {

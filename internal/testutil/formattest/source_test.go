@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // clientPackages encode JSON only for clients, or read what a client sends. Their fields need explicit names, but no
@@ -26,6 +28,7 @@ var untraceable = map[string]int{
 
 // TestSource checks all types that the two commands encode or decode.
 func TestSource(t *testing.T) {
+	slowtest.SkipIfShort(t)
 	p := loadProgram(t, module+"supvisors", module+"supervisorctl")
 	f := newFlow(p)
 	roots := slices.DeleteFunc(f.roots(jsonSinks), func(r root) bool { return p.isIn(r, "internal/testutil") })
