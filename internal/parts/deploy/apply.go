@@ -175,7 +175,7 @@ func (c clusterStatus) describeSetDifference(node string, subject rollout.Subjec
 	case errors.Is(c.unreachable[node], errForeignCluster):
 		return errForeignCluster.Error()
 	case c.unreachable[node] != nil:
-		return "it does not respond: " + c.unreachable[node].Error()
+		return describeNoResponse(c.unreachable[node])
 	case has.NoSets != "":
 		return has.NoSets
 	case !v.Is(r.Complete()) && (r.Phase.Ended() || !v.Is(r.To)):

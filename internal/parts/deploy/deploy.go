@@ -213,7 +213,7 @@ func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []ops.Re
 		case r.Phase == 0, c.unreachable[node] == nil && !hasSection:
 			continue
 		case c.unreachable[node] != nil:
-			text = "it does not respond: " + c.unreachable[node].Error()
+			text = describeNoResponse(c.unreachable[node])
 		case !v.Is(r.Complete()) && (r.Phase.Ended() || !v.Is(r.To)):
 			text = strings.TrimSuffix("it is behind "+subject.Title(r.Complete())+": "+text, ": ")
 		}

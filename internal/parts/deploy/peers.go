@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/transit"
 )
 
@@ -208,4 +210,20 @@ func (c peerClient) requestPeer(ctx context.Context, method, nick, path string, 
 	}
 	resp.Body.Close()
 	return nil, err
+}
+
+// describeAbsence returns a clause that says why a node has given no result.
+func describeAbsence(err error) string {
+	if _, isRequestError := errors.AsType[*url.Error](err); isRequestError || errors.Is(err, context.DeadlineExceeded) {
+		return describeNoResponse(err)
+	}
+	return err.Error()
+}
+
+// describeNoResponse returns a clause about a failed call to a node. It omits the URL, which means nothing to users.
+func describeNoResponse(err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return "it does not respond: the request has timed out"
+	}
+	return "it does not respond: " + secret.StripURL(err).Error()
 }

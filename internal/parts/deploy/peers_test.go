@@ -1,6 +1,9 @@
 package deploy
 
 import (
+	"context"
+	"net/url"
+	"syscall"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -25,6 +28,19 @@ func TestOnlyChangesOfMembersAreFollowed(t *testing.T) {
 		change(after)
 		if got, want := haveSameMembers(newView(), after), name == "tick"; got != want {
 			t.Errorf("after a %s, the members are the same: %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestAbsenceIsDescribedWithoutURL(t *testing.T) {
+	post := func(err error) error { return &url.Error{Op: "Post", URL: "https://n3" + statusPath, Err: err} }
+	for want, err := range map[string]error{
+		"it does not respond: the request has timed out": post(context.DeadlineExceeded),
+		"it does not respond: connection refused":        post(syscall.ECONNREFUSED),
+		errPeerTooOld.Error():                            errPeerTooOld,
+	} {
+		if got := describeAbsence(err); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

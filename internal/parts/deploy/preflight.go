@@ -178,11 +178,11 @@ func (d *driver) preflightCluster(
 		case errors.Is(missing[node], errForeignCluster) && node == c.master:
 			return nil, failedFault("the Master %s cannot lead this roll-out, because %v", node, errForeignCluster)
 		case o.WithoutMissing || q.Subject.Kind() == rollout.App:
-			t.warnings.add(node, "it is left out: "+missing[node].Error())
+			t.warnings.add(node, "it is left out: "+describeAbsence(missing[node]))
 		case errors.Is(missing[node], errForeignCluster):
 			t.errors.add(node, errForeignCluster.Error()+"; --without-missing leaves it out")
 		default:
-			t.errors.add(node, "it does not respond: "+missing[node].Error()+"; --without-missing leaves it out")
+			t.errors.add(node, describeNoResponse(missing[node])+"; --without-missing leaves it out")
 		}
 	}
 	master, hasMaster := preflights[c.master]
