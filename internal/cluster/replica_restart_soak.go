@@ -178,12 +178,32 @@ func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 		t.soak = nil
 	case !isSame && h.info.State == process.Stopping:
 		t.failure = "its node has had to stop it; see supervisorctl why " + v.Name.String()
+	case !isSame && !l.options.HasDomain && t.hasEndedAsBefore(r.control.before[l.controlledID(v)], h.info):
+		t.hasPassed = true
+		s.removeHalt(t.program)
 	case !isSame:
 		t.failure = fmt.Sprintf("it has ended (%s); see supervisorctl crash %s",
 			cmp.Or(h.info.How, h.info.State.String()), l.name)
+		if !h.info.crashed() {
+			t.failure += ". Only if the program is meant to exit this soon, use --force"
+		}
 	case v.IsUnhealthy():
 		t.failure = "it is unhealthy: " + h.info.Unhealthy
 	}
+}
+
+// hasEndedAsBefore reports whether the soaking child has exited by design, like a worker that limits its own lifetime.
+// The replica must have restarted by itself with the old secrets too, and must not have run much longer with them.
+// before describes the replica when the restart began.
+func (t *secretsTrial) hasEndedAsBefore(before ReplicaView, ended *ProcessInfo) bool {
+	old, soaked := before.Info, t.soak.Replica.Info
+	isComparable := old != nil && before.Identifier == t.soak.Replica.Identifier && !before.hasSecretsOf(t.To)
+	if !isComparable || !ended.hasSucceeded() || !ended.WillRestart {
+		return false
+	}
+	hasRestartedItself := old.Restarts > 0 || soaked.Restarts > 0
+	oldLifetime, lifetime := soaked.StartMono-old.StartMono, ended.StopMono-soaked.StartMono
+	return hasRestartedItself && lifetime >= oldLifetime/2
 }
 
 // assessSoak returns the view of a replica with the progress of its soak, and whether that soak decides its progress.
