@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -109,6 +110,9 @@ func (o *operations) describeData(ctx context.Context, apps []ops.App) {
 	}
 	for i, app := range apps {
 		if data, isSticky := o.appData.SummarizeData(ctx, app.Name); isSticky {
+			if slices.ContainsFunc(o.scheduler.View().ProgramsOf(app.Name), couldSpread) {
+				apps[i].SpreadNote = ops.ExplainNoSpread(app.Name, data.Node)
+			}
 			apps[i].Data = data.Summary()
 			if data.Absence != "" {
 				apps[i].DataWithAbsence = data.SummaryWithAbsence()
@@ -116,3 +120,6 @@ func (o *operations) describeData(ctx context.Context, apps []ops.App) {
 		}
 	}
 }
+
+// couldSpread reports whether a program has several replicas, and several nodes offer it.
+func couldSpread(p *cluster.ProgramView) bool { return p.Options.Count > 1 && len(p.Offers) > 1 }

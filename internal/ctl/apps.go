@@ -136,8 +136,15 @@ func scale(ctx context.Context, c *control, in *invocation) error {
 	if c.printsJSON {
 		return c.printJSON(raw)
 	}
+	var grown []string
 	for _, p := range programs {
 		c.printf("%s: scaled from %d to %d", console.Sanitize(p.Name), p.Before, p.Count)
+		if p.Count > max(p.Before, 1) {
+			grown = append(grown, process.ParseNamespec(p.Name).Group)
+		}
+	}
+	if len(grown) > 0 {
+		c.printSpreadNotes(c.fetchAppsForNotes(ctx, grown))
 	}
 	return nil
 }
@@ -157,13 +164,28 @@ func rebalance(ctx context.Context, c *control, in *invocation) error {
 		c.printf("%s", console.Sanitize(move.Name+": moved from "+move.From+" to "+move.To))
 		c.printDataWarnings(move.Warnings)
 	}
-	c.warnOfNodesBehind(ctx, in.names)
+	apps := c.fetchAppsForNotes(ctx, in.names)
+	c.printSpreadNotes(apps)
+	c.warnOfNodesBehind(apps)
 	return nil
 }
 
+// fetchAppsForNotes ignores an error, because the command has succeeded and only loses its notes.
+func (c *control) fetchAppsForNotes(ctx context.Context, names []string) []ops.App {
+	apps, _ := fetch[[]ops.App](ctx, c, "ops.apps", listOption("names", names))
+	return apps
+}
+
+func (c *control) printSpreadNotes(apps []ops.App) {
+	for _, app := range apps {
+		if app.SpreadNote != "" {
+			c.notef("note: %s", app.SpreadNote)
+		}
+	}
+}
+
 // warnOfNodesBehind names the nodes that a rebalance could not use, because they lack the version of an app.
-func (c *control) warnOfNodesBehind(ctx context.Context, names []string) {
-	apps, _ := fetch[[]ops.App](ctx, c, "ops.apps", listOption("names", names)) // An error only loses the warnings.
+func (c *control) warnOfNodesBehind(apps []ops.App) {
 	for _, app := range apps {
 		for _, p := range app.Problems {
 			if isSticky := app.Data != ""; p.Check != "behind" || isSticky {

@@ -21,6 +21,8 @@ type App struct {
 	// DataWithAbsence is the result of Data.SummaryWithAbsence, which says why the data node is down. It is "" unless a
 	// user took the data node down.
 	DataWithAbsence string `xmlrpc:"data_with_absence,omitempty"`
+	// SpreadNote is the result of ExplainNoSpread. It is "" unless a sticky app has replicas that could use other nodes.
+	SpreadNote string `xmlrpc:"spread_note,omitempty"`
 	// Problems has the open problems of the application, the most severe first.
 	Problems []Problem `xmlrpc:"problems,omitempty"`
 	// Unknown has the nicks of the nodes whose own findings are not known.

@@ -202,3 +202,10 @@ type DataEvent struct {
 	Message  string        `json:"message,omitempty" xmlrpc:"message,omitempty"`
 	Code     int           `json:"code,omitempty" xmlrpc:"code,omitempty"`
 }
+
+// ExplainNoSpread says why the replicas of a sticky app share its data node, and how to spread them.
+func ExplainNoSpread(app, node string) string {
+	return fmt.Sprintf("all replicas of %s stay on %s, because the app is sticky and its data is there. "+
+		"To spread them, list its files in disposable if they are plain files that you can afford to lose, "+
+		"or set sticky=false if each node may have its own data. Then deploy and rebalance", app, node)
+}

@@ -14,6 +14,9 @@ import (
 // The time between two searches for written files grows from firstSearch to lastSearch while an app is left alone.
 const firstSearch, lastSearch = 500 * time.Millisecond, 5 * time.Minute
 
+// deploySearchTimeout limits a search for which a deploy waits. The background search has no limit.
+const deploySearchTimeout = 5 * time.Second
+
 // A searchPace spaces out the searches of an app's folders.
 type searchPace struct {
 	lastActivity time.Time
@@ -122,6 +125,26 @@ func (c *claimer) releaseIfDisposable(ctx context.Context, app config.App) error
 		return nil
 	}
 	return c.release(ctx)
+}
+
+// ClaimIfWritten searches at once for files that make the version in use sticky.
+func (p *Part) ClaimIfWritten(ctx context.Context, app string) {
+	ctx, cancel := context.WithTimeout(ctx, deploySearchTimeout)
+	defer cancel()
+	c := &claimer{keeper: p.acquireKeeper(app)}
+	defer p.releaseKeeper(c.keeper)
+	c.step(ctx, false)
+}
+
+// ReleaseIfDisposable ends an app's stickiness at once if the version in use lists all its files as disposable.
+func (p *Part) ReleaseIfDisposable(ctx context.Context, app config.App) {
+	ctx, cancel := context.WithTimeout(ctx, deploySearchTimeout)
+	defer cancel()
+	c := &claimer{keeper: p.acquireKeeper(app.Name)}
+	defer p.releaseKeeper(c.keeper)
+	if c.mayRelease(app) {
+		_ = c.releaseIfDisposable(ctx, app) // After an error, the background search tries again and logs its failure.
+	}
 }
 
 // PrepareToLeave returns once the other nodes know which apps have files on this node, or after a short timeout.

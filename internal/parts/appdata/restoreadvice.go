@@ -56,6 +56,22 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	return slices.Concat(notes...)
 }
 
+// MentionSnapshot returns a note that names this node's snapshot from before a roll-out's migration, if it has one. The
+// note has no restore command, because the migration has succeeded.
+func (p *Part) MentionSnapshot(r *rollout.Rollout) []string {
+	k := p.findKeeper(r.Subject.Name())
+	if k == nil {
+		return nil
+	}
+	for _, s := range k.dir.Snapshots() {
+		if s.PrecedesMigrationOf(r.ID.StartedAt) {
+			return []string{fmt.Sprintf("note: %s has the app's files from %s; %s lists the snapshots",
+				k.nameState(s.Folder()), describeMoment(s), doctor.DataCommand(k.app))}
+		}
+	}
+	return nil
+}
+
 // isOfLiveData reports whether a snapshot was taken of the data that the app still uses, either on this node or on the
 // node to which this node has moved the data.
 func (k *keeper) isOfLiveData(s datadir.Snapshot) bool {

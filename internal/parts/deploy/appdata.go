@@ -19,11 +19,15 @@ type DataKeeper interface {
 	// Claim makes this node the data node of an app, and waits until all running nodes know that. It fails if the app has
 	// another data node.
 	Claim(ctx context.Context, app config.App) error
+	// ClaimIfWritten searches at once for files that make the version in use sticky.
+	ClaimIfWritten(ctx context.Context, app string)
 	// Locate looks for the data that an undeployed app has left on this node. It fails if the data is in another path than
 	// that of the coming version.
 	Locate(ctx context.Context, next config.App) error
 	// Release ends the stickiness of an app.
 	Release(ctx context.Context, app string) error
+	// ReleaseIfDisposable ends an app's stickiness at once if the version in use lists all its files as disposable.
+	ReleaseIfDisposable(ctx context.Context, app config.App)
 	// Busy reports whether the data of an app is being moved or restored.
 	Busy(app string) bool
 	// SetAside moves the mark and the copies of an app that has lost its name into a folder.
@@ -74,10 +78,14 @@ func (a *apps) releaseData(t rollout.Task) error {
 	p := a.scheduler.View().DataPlacement(name)
 	hasFailedClaim := t.Action == rollout.Prune && r.DataGeneration == p.Generation && !r.Complete().Is(r.To)
 	mayRunAnywhere := app.Sticky == config.StickyNever && p.State != sticky.Lost // Otherwise, it would start without data.
-	if p.Node != a.local.NodeName || !hasFailedClaim && !mayRunAnywhere {
-		return nil
+	switch {
+	case p.Node != a.local.NodeName:
+	case hasFailedClaim, mayRunAnywhere:
+		return a.data.Release(a.local.ctx, name)
+	case t.Action == rollout.Commit && app.Sticky == config.StickyAuto:
+		a.data.ReleaseIfDisposable(a.local.ctx, app)
 	}
-	return a.data.Release(a.local.ctx, name)
+	return nil
 }
 
 // displacedCopiesPrefix begins the name of the folder for the copies and the former data of a displaced app.

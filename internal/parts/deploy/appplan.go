@@ -95,6 +95,9 @@ func (a *apps) planPath(
 			return err
 		}
 	}
+	if used.Number > 0 && !q.ReusesVersion {
+		a.claimForSnapshot(ctx, app)
+	}
 	found.Warnings = append(found.Warnings, a.warnOfIdleSnapshots(app)...)
 	if !a.sticksToFiles(app) {
 		found.LocalData = findLocalData(cfg, name)

@@ -22,8 +22,19 @@ type SnapshotKeeper interface {
 	WatchMigration(ctx context.Context, r *rollout.Rollout, migrate func() error) error
 	// SettleSnapshots records that a roll-out has succeeded.
 	SettleSnapshots(r *rollout.Rollout)
+	// MentionSnapshot returns a note that names this node's snapshot from before a roll-out's migration, if it has one.
+	MentionSnapshot(r *rollout.Rollout) []string
 	// AdviseOnMigration returns the notes about snapshots with which a failed deploy or a finished rollback ends.
 	AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []string
+}
+
+// claimForSnapshot runs before the data node of a deploy is chosen. Only a sticky app gets a snapshot, and the app may
+// have written its first data since the last search of sticky=auto.
+func (a *apps) claimForSnapshot(ctx context.Context, next config.App) {
+	hasCommand := next.Prepare != "" || next.PrepareOnce != ""
+	if hasCommand && next.Snapshots > 0 && next.Sticky == config.StickyAuto {
+		a.data.ClaimIfWritten(ctx, next.Name)
+	}
 }
 
 // takeSnapshot keeps the app's data before a task runs a command of the coming version. deploy --force takes none.

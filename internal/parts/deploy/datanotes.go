@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/config"
@@ -19,7 +20,23 @@ func (d *driver) describeData(ctx context.Context, r *rollout.Rollout, former co
 		return nil
 	}
 	app, _ := a.local.Supervisor.Loaded().App(r.Subject.Name())
-	return append(a.describeStickiness(ctx, r, app, former), a.describeSharing(ctx, r, app, former)...)
+	return slices.Concat(a.describeStickiness(ctx, r, app, former), a.describeNoSpread(ctx, r, app, former),
+		a.describeSharing(ctx, r, app, former))
+}
+
+// describeNoSpread returns a note for the first version that would use several nodes if its files did not keep it here.
+func (a *apps) describeNoSpread(ctx context.Context, r *rollout.Rollout, app, former config.App) []progress.Note {
+	beginsToSpread := app.IsSpread && !former.IsSpread && len(r.CodeNodes) > 1
+	if !beginsToSpread || app.Sticky != config.StickyAuto || r.DataNode != a.local.NodeName {
+		return nil
+	}
+	found, _ := a.survey(ctx, app.Name, survey.Auto)
+	files := found.Select(survey.Auto, survey.Refuse)
+	if len(files) == 0 {
+		return nil
+	}
+	return progress.Messages("note: the app has written " + survey.Describe(files[:1]) + "; " +
+		ops.ExplainNoSpread(app.Name, r.DataNode))
 }
 
 // describeStickiness returns a note if plain files have begun to keep an app on this node, or if its new data will.

@@ -197,10 +197,19 @@ func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) err
 		case verdicts[i] != nil:
 			return &supervisor.UnhealthyError{Info: p.Info, Reason: verdicts[i].Error(), IsBadPage: true}
 		case t.notes[checks[i].Program] == nil:
-			t.notes[checks[i].Program] = checks[i].Notes()
+			t.notes[checks[i].Program] = t.describeCheck(checks[i])
 		}
 	}
 	return nil
+}
+
+// describeCheck returns the notes of a check that has passed. A harmful migration can look like maintenance mode, so the
+// notes then name the snapshot.
+func (t pageTrial) describeCheck(c *pageCheck) []progress.Note {
+	if !c.HasEnteredMaintenance() {
+		return c.Notes()
+	}
+	return append(c.Notes(), progress.Messages(t.deps.Data.MentionSnapshot(t.rollout)...)...)
 }
 
 func (t pageTrial) hasLocalOldReplica(spec *process.Spec) bool {
