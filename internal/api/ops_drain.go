@@ -233,16 +233,20 @@ func listDepartingApps(v *cluster.View) []string {
 	})
 }
 
+// An unansweredError means that a node has neither carried out a call nor refused it, as far as the caller knows.
+type unansweredError struct{ error }
+
 // changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.
 func (o *operations) changeRemoteNode(ctx context.Context, t target, method string, args ...any) (ops.NodeChange, error) {
 	if n := o.cluster.View().Instance(t.identifier); n == nil || n.State != cluster.InstanceRunning {
-		return ops.NodeChange{},
-			errors.New("it does not respond: start supervisord there, " +
-				"or call this command on the node itself if it has left the cluster")
+		return ops.NodeChange{}, unansweredError{errors.New("it does not respond: start supervisord there, " +
+			"or call this command on the node itself if it has left the cluster")}
 	}
 	value, err := o.cluster.Call(ctx, t.identifier, method, append([]any{pattern.Quote(t.identifier)}, args...)...)
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
 		err = errors.New("its release of supvisors does not support this command; upgrade it first")
+	} else if err != nil && !ok {
+		err = unansweredError{err}
 	}
 	var changes []ops.NodeChange
 	if err == nil {
@@ -416,27 +420,21 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	if n == nil {
 		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
 	}
-	isTarget := func(id cluster.Identity) bool { return id.Identifier == t.identifier }
-	listed := slices.ContainsFunc(o.clusterOptions.Instances, isTarget)
 	wasHolder := slices.Contains(o.nodeDirectory().Holders, n.Nick)
 	if n != view.Self && n.State != cluster.InstanceRunning {
-		if listed {
-			return failedChange(t, errors.New(removeFromListHint))
-		}
-		if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.identifier}); err != nil {
-			return failedChange(t, err)
-		}
-		if err := o.retireVoter(ctx, n.Nick); err != nil {
-			return failedChange(t, err)
-		}
-		warnings := append(o.membership.RemovalWarnings(n.Nick, wasHolder), describeWaitingApps(view, n.Nick)...)
-		warnings = append(warnings, warnOfLogins(n.Nick))
-		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
+		return o.removeAbsentNode(ctx, t, n.Nick)
 	}
 	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
 	begun, err := o.beginDrain(ctx, t, false)
+	if _, isUnanswered := errors.AsType[unansweredError](err); isUnanswered {
+		if o.awaitLoss(ctx, t) {
+			return o.removeAbsentNode(ctx, t, n.Nick)
+		}
+		err = fmt.Errorf("%w; it does not count as lost, so it is not removed: "+
+			"check it with supervisorctl nodes, and repeat the command", err)
+	}
 	if err != nil {
 		return failedChange(t, err)
 	}
@@ -473,10 +471,55 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 		change.Warnings = append(change.Warnings, warning)
 	}
 	isOnlyEntry := n == view.Self && len(o.clusterOptions.Instances) <= 1
-	if listed && !isOnlyEntry {
+	if o.isInSupvisorsList(t) && !isOnlyEntry {
 		change.Note = removeFromListHint
 	}
 	return change
+}
+
+// removeAbsentNode deletes a node that is down from the member lists.
+func (o *operations) removeAbsentNode(ctx context.Context, t target, nick string) ops.NodeChange {
+	if o.isInSupvisorsList(t) {
+		return failedChange(t, errors.New(removeFromListHint))
+	}
+	view := o.cluster.View()
+	wasHolder := slices.Contains(o.nodeDirectory().Holders, nick)
+	if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.identifier}); err != nil {
+		return failedChange(t, err)
+	}
+	if err := o.retireVoter(ctx, nick); err != nil {
+		return failedChange(t, err)
+	}
+	warnings := append(o.membership.RemovalWarnings(nick, wasHolder), describeWaitingApps(view, nick)...)
+	warnings = append(warnings, warnOfLogins(nick))
+	return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
+}
+
+func (o *operations) isInSupvisorsList(t target) bool {
+	isTarget := func(id cluster.Identity) bool { return id.Identifier == t.identifier }
+	return slices.ContainsFunc(o.clusterOptions.Instances, isTarget)
+}
+
+// lossTimeout is longer than the cluster takes by default to count a silent node as lost.
+const lossTimeout = 15 * time.Second
+
+// awaitLoss reports whether the cluster counts a node as lost within lossTimeout. A node behind a cut link
+// is not lost, and neither is a node that restarts.
+func (o *operations) awaitLoss(ctx context.Context, t target) bool {
+	ctx, cancel := context.WithTimeout(ctx, lossTimeout)
+	defer cancel()
+	views, end := o.membership.Watch()
+	defer end()
+	for ctx.Err() == nil {
+		select {
+		case v := <-views:
+			if n := v.Instance(t.identifier); n != nil && n.DownReason.Kind == cluster.WasLost {
+				return true
+			}
+		case <-ctx.Done():
+		}
+	}
+	return false
 }
 
 // leaveCluster takes this node, which is drained, out of its cluster.

@@ -1,0 +1,73 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// removalWorld is an opsWorld whose next view shows that n2 is down for the given reason.
+type removalWorld struct {
+	*opsWorld
+	Membership
+	down        cluster.DownKind
+	isForgotten bool
+}
+
+func (*removalWorld) HandOverAuthority(context.Context, string) error { return nil }
+func (*removalWorld) RemovalWarnings(string, bool) []string           { return nil }
+
+func (w *removalWorld) Ask(_ context.Context, r cluster.Request) (any, error) {
+	_, w.isForgotten = r.(cluster.ForgetInstance)
+	return nil, nil
+}
+
+func (w *removalWorld) Watch() (<-chan *cluster.View, func()) {
+	next := w.View()
+	next.Instances[1].DownReason.Kind = w.down
+	views := make(chan *cluster.View, 2)
+	views <- w.View()
+	views <- next
+	return views, func() {}
+}
+
+func TestRemovalOfNodeThatHasJustDied(t *testing.T) {
+	d, world, _ := newOpsWorld(t)
+	silence := errors.New("it does not respond")
+	for name, c := range map[string]struct {
+		response  error
+		down      cluster.DownKind
+		wantError string
+	}{
+		"lost":       {response: silence, down: cluster.WasLost},
+		"slow":       {response: silence, down: cluster.Present, wantError: "repeat the command"},
+		"restarting": {response: silence, down: cluster.WasRestarted, wantError: "repeat the command"},
+		"refusing":   {response: rpc.NewFault(rpc.Failed, "it has data"), down: cluster.WasLost, wantError: "it has data"},
+	} {
+		world.calls = func(string, []any) (any, error) { return nil, c.response }
+		w := &removalWorld{opsWorld: world, down: c.down}
+		deps := d.deps
+		deps.Cluster, deps.Membership, deps.Members, deps.Running = w, w, uncertifiedMembers{}, &config.Config{}
+		synctest.Test(t, func(t *testing.T) {
+			got := newOperations(deps).removeNode(t.Context(), target{identifier: "h2:1", name: "n2"})
+			wantRemoved := c.wantError == ""
+			isRemoved := got.State == nodeRemoved
+			if isRemoved != wantRemoved || w.isForgotten != wantRemoved || !strings.Contains(got.Error, c.wantError) {
+				t.Errorf("%s: got %+v, and isForgotten is %v", name, got, w.isForgotten)
+			}
+		})
+	}
+}
+
+// uncertifiedMembers stands for a cluster without an authority.
+type uncertifiedMembers struct{ Members }
+
+func (uncertifiedMembers) Certificates() (string, certs.Shared) { return "", certs.Shared{} }
+func (uncertifiedMembers) SoleAuthority() string                { return "" }
