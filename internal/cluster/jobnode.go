@@ -26,7 +26,7 @@ func (v *View) NodeOfJob(ns process.Namespec) *InstanceView {
 	if len(nodes) == 0 {
 		return nil
 	}
-	nodes = job.withoutFailedNodes(nodes)
+	nodes = job.withoutRejoiningNodes(job.withoutFailedNodes(nodes))
 	app := v.Application(ns.Group)
 	if s := app.Rules.StartingStrategy; s == rules.Config || s == rules.Local {
 		return nodes[0]
@@ -57,6 +57,17 @@ func (p *ProcessView) withoutFailedNodes(nodes []*InstanceView) []*InstanceView 
 	return []*InstanceView{slices.MinFunc(nodes, func(a, b *InstanceView) int {
 		return cmp.Compare(p.At(a.Identifier).Change, p.At(b.Identifier).Change)
 	})}
+}
+
+// withoutRejoiningNodes removes the nodes that would delay the runs of a job because they were cut off, unless all
+// nodes would. Nothing is removed if any node runs an earlier release, because that node would choose differently.
+func (p *ProcessView) withoutRejoiningNodes(nodes []*InstanceView) []*InstanceView {
+	isEarlierRelease := func(n *InstanceView) bool { return n.Modes.Protocol < RejoiningJobsProtocol }
+	ready := matching(nodes, func(n *InstanceView) bool { return !p.At(n.Identifier).IsRejoining })
+	if len(ready) == 0 || slices.ContainsFunc(nodes, isEarlierRelease) {
+		return nodes
+	}
+	return ready
 }
 
 // IsUnplacedJob reports whether p is a scheduled job with partition_policy QUORUM that no node can run.

@@ -13,6 +13,8 @@ const (
 	// DueStartsProtocol makes the Master start what should run when a node accepts processes again. From here on,
 	// Modes.Protocol announces the number too.
 	DueStartsProtocol = 4
+	// RejoiningJobsProtocol considers ProcessInfo.IsRejoining when it chooses the node of a job.
+	RejoiningJobsProtocol = 4
 	// LongLeaseProtocol lets a lease grow while it is held, which the longer default of ownership_lease needs.
 	LongLeaseProtocol = 4
 	// LastingJobsProtocol lets the start and stop sequences of a follower continue through an election.

@@ -164,6 +164,8 @@ type ProcessInfo struct {
 	NextRun float64 `json:"next_run,omitempty"`
 	// Job is true if the process runs on a schedule. Earlier releases do not send it.
 	Job bool `json:"job,omitempty"`
+	// IsRejoining is as in process.Ownership. Releases up to 0.4 do not send it.
+	IsRejoining bool `json:"is_rejoining,omitempty"`
 	// Outcome is the latest outcome of a job. Earlier releases do not send it.
 	Outcome process.Outcome `json:"outcome,omitzero"`
 

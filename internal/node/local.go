@@ -81,6 +81,7 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
 	info.FatalRetries = p.Info.FatalRetries
 	info.Outcome = p.Info.Outcome
+	info.IsRejoining = p.Info.IsRejoining
 	info.Leased = p.Info.Leased
 	info.IsUnready = p.Info.IsUnready
 	info.Gate = p.Info.Gate

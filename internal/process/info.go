@@ -70,6 +70,8 @@ type Info struct {
 	NextRun time.Time
 	// PausedRun replaces NextRun while Ownership.Paused is set, so that the cluster chooses another node.
 	PausedRun time.Time
+	// IsRejoining is as in Ownership.
+	IsRejoining bool
 	// RunsOn names the node that executes the scheduled runs. It is empty for the local node.
 	RunsOn string
 	// LastRun is the result of the last run of a scheduled process.

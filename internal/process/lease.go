@@ -18,6 +18,8 @@ type Ownership struct {
 	Job      ClusterJob
 	// Paused is true if the job of an app must begin no run, because the node is outdated or is losing the job.
 	Paused bool
+	// IsRejoining is true while the node delays the runs of a job, because it was cut off and may have missed changes.
+	IsRejoining bool
 }
 
 // SetOwnership stores the cluster's decisions about the process. A lease is required from the next start on.

@@ -351,6 +351,7 @@ func (m *Machine) Info() Info {
 		info.UnreportedMiss = m.m.Open.First.Unix()
 	}
 	info.Version = m.spec.App.Version
+	info.IsRejoining = m.ownership.IsRejoining
 	if m.ownership.Paused {
 		info.PausedRun = m.m.NextRun
 		info.NextRun = time.Time{}

@@ -17,6 +17,8 @@ type OpenRuns struct {
 	Noted int64 `json:"noted"`
 	// Node is the other node that was chosen for the runs, or "".
 	Node string `json:"node,omitempty"`
+	// RunningOn is the other node that was running the job at the last due time, or "".
+	RunningOn string `json:"running_on,omitempty"`
 	// Fault says what has prevented the runs. It is empty if no fault is known.
 	Fault string `json:"fault,omitempty"`
 }
@@ -36,6 +38,7 @@ const (
 	reasonNoMajority = "there was no majority of the voters to grant its lease"
 	reasonCatchUp    = "catch_up replaces several missed runs with a single run"
 	reasonStopped    = "the job was stopped"
+	reasonNotTaken   = "no node started it when it was due"
 )
 
 // FirstOpenRun returns the time of the earliest outstanding run of a job. A restarted daemon reports that run as missed
@@ -54,6 +57,7 @@ func (s *step) openRuns(first time.Time, last int64, fault string) {
 		*open = OpenRuns{First: first, Noted: s.now.Unix()}
 	}
 	open.Last = last
+	open.RunningOn = s.ownership.Job.RunningOn
 	open.Node = cmp.Or(open.Node, s.ownership.RunsOn)
 	open.Fault = cmp.Or(open.Fault, fault)
 }
@@ -115,12 +119,16 @@ func (s *step) settleOpenRuns() {
 	case job.RunningOn != "" && s.m.State.IsStopped():
 		s.skipOpenRuns("the previous run has not ended on " + job.RunningOn)
 	case s.isDue(s.openRunsDeadline()):
-		if s.ownership.Unplaced {
+		// The run is not started late, because a lost node may have begun it. Only catch_up accepts that risk.
+		switch {
+		case s.ownership.Unplaced:
 			open.Fault = cmp.Or(open.Fault, "no node could run it")
-		} else if s.m.Phase == AwaitLease {
+		case s.m.Phase == AwaitLease:
 			open.Fault = cmp.Or(open.Fault, "it was still waiting for "+s.m.Missing)
+		case open.RunningOn == "":
+			open.Fault = cmp.Or(open.Fault, reasonNotTaken)
 		}
-		s.closeOpenRuns(open.Last, "the job was moving to another node")
+		s.closeOpenRuns(open.Last, "the previous run had not ended on "+open.RunningOn)
 	}
 }
 

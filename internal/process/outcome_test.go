@@ -36,7 +36,12 @@ func TestOutcomes(t *testing.T) {
 		{"node lost", []any{leased("n2", ClusterJob{}), DoSchedule{}, time.Minute, TimerFired{},
 			leased("", ClusterJob{LostNodes: "n2"}), missDelay, TimerFired{}}, "1 missed: its node n2 was lost", RunMissed},
 		{"node drained", []any{leased("n2", ClusterJob{}), DoSchedule{}, time.Minute, TimerFired{},
-			leased("", ClusterJob{}), missDelay, TimerFired{}}, "1 skipped: the job was moving to another node", ""},
+			leased("", ClusterJob{}), missDelay, TimerFired{}}, "1 missed: " + reasonNotTaken, RunMissed},
+		{"node drained after an overlap", []any{leased("n2", ClusterJob{RunningOn: "n2"}), DoSchedule{}, time.Minute,
+			TimerFired{}, leased("", ClusterJob{}), missDelay, TimerFired{}},
+			"1 skipped: the previous run had not ended on n2", ""},
+		{"no node chosen yet", []any{Ownership{Leased: true, Unplaced: true}, DoSchedule{}, time.Minute, TimerFired{},
+			leased("", ClusterJob{}), missDelay, TimerFired{}}, "1 missed: " + reasonNotTaken, RunMissed},
 		{"others ran it meanwhile", []any{leased("", ClusterJob{LastBegun: noon.Unix() - 3600}),
 			DoSchedule{Due: noon.Add(-3 * time.Hour)}, missDelay, TimerFired{}}, "", ""},
 	} {

@@ -1,6 +1,7 @@
 package leases
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -22,6 +23,12 @@ func (p *Part) cutOffTimeout() time.Duration {
 		return p.duration() * 3 / 5
 	}
 	return p.duration() / 2
+}
+
+// settleTime returns how long a node that was cut off waits for the Master's orders, once it has heard from a majority.
+// No lease has to expire in that time, so the wait does not grow with the default lease.
+func (p *Part) settleTime() time.Duration {
+	return cmp.Or(p.deps.Config.Supvisors.OwnershipLease, lease.FormerDefault)
 }
 
 // followMembers passes the members of the cluster and their releases to the core.

@@ -16,9 +16,10 @@ const catchUpRetry = 30 * time.Second
 
 // jobs is the driver's state for the scheduled jobs of this node that need a lease.
 type jobs struct {
-	// policy and view are the inputs from which placeJobs last chose the node of each job.
-	policy *policy
-	view   *cluster.View
+	// policy, view and isRejoining are the inputs from which placeJobs last chose the node of each job.
+	policy      *policy
+	view        *cluster.View
+	isRejoining bool
 
 	// notified holds the ownership state of which each job was last notified.
 	notified map[process.Namespec]process.Ownership
@@ -41,6 +42,35 @@ type placement struct {
 	runsOn     string // runsOn is the nickname of that node, or "" for this node.
 	isUnplaced bool
 	lostNodes  process.NameList
+	// isRejoining is true while this node delays the job's runs after a partition.
+	isRejoining bool
+}
+
+// placeJob returns a placement that has only the node of a job.
+func placeJob(view *cluster.View, ns process.Namespec) placement {
+	switch n := view.NodeOfJob(ns); n {
+	case nil:
+		return placement{isUnplaced: true}
+	case view.Self:
+		return placement{}
+	default:
+		return placement{runsOn: n.Nick}
+	}
+}
+
+// hasMovedJob reports whether the view chooses another node for any job. All nodes must follow such a change at once,
+// because a run is lost if it falls due while each node leaves it to another.
+func (p *policy) hasMovedJob(view *cluster.View) bool {
+	placements := p.placements.Load()
+	if placements == nil {
+		return false
+	}
+	for ns, before := range *placements {
+		if at := placeJob(view, ns); at.runsOn != before.runsOn || at.isUnplaced != before.isUnplaced {
+			return true
+		}
+	}
+	return false
 }
 
 // updateJobs stores the job histories, notifies processes of changed rules and histories, chooses the node for
@@ -54,7 +84,7 @@ func (d *driver) updateJobs(v *lease.View) {
 	j := &d.jobs
 	policy := d.policy.Load()
 	view := d.deps.Cluster.View()
-	if j.policy != policy || j.view != view {
+	if j.policy != policy || j.view != view || j.isRejoining != d.partition.isWaiting {
 		d.placeJobs(policy, view)
 		d.clearRemovedOutcomes(view)
 		policy.forgetRemoved(view)
@@ -95,19 +125,17 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 		if view.Process(ns) != nil {
 			j.seen[ns] = true
 		}
-		at := placement{lostNodes: lostNodes}
-		switch n := view.NodeOfJob(ns); {
-		case n == nil:
-			at.isUnplaced = true
-		case n != view.Self:
-			at.runsOn = n.Nick
-		case p.Spec.CatchUp:
+		at := placeJob(view, ns)
+		at.lostNodes = lostNodes
+		at.isRejoining = p.Spec.Replica != nil && d.partition.isWaiting
+		if p.Spec.CatchUp && at.runsOn == "" && !at.isUnplaced {
 			j.catchUps = append(j.catchUps, ns)
 		}
 		placements[ns] = at
 	}
 	j.policy = policy
 	j.view = view
+	j.isRejoining = d.partition.isWaiting
 	j.notified = notified
 	maps.DeleteFunc(j.attempts, func(ns process.Namespec, _ catchUpAttempt) bool {
 		_, isJob := notified[ns]

@@ -66,7 +66,8 @@ func (p *Part) loop(ctx context.Context) {
 		case <-p.wakeups:
 		case view := <-views.C:
 			// clearRemovedOutcomes must see that an app is gone, even if it is deployed again before the next tick.
-			if len(view.Programs) == programs && len(view.Applications) == applications {
+			hasSameCounts := len(view.Programs) == programs && len(view.Applications) == applications
+			if hasSameCounts && !p.policy.Load().hasMovedJob(view) {
 				continue
 			}
 			programs, applications = len(view.Programs), len(view.Applications)

@@ -60,8 +60,13 @@ func (p *Part) leasedOwnership(ns process.Namespec) process.Ownership {
 	if placements := p.policy.Load().placements.Load(); placements != nil {
 		at = (*placements)[ns]
 	}
-	job := p.clusterJob(ns.String(), at.lostNodes)
-	return process.Ownership{Leased: true, RunsOn: at.runsOn, Unplaced: at.isUnplaced, Job: job}
+	return process.Ownership{
+		Leased:      true,
+		RunsOn:      at.runsOn,
+		Unplaced:    at.isUnplaced,
+		Job:         p.clusterJob(ns.String(), at.lostNodes),
+		IsRejoining: at.isRejoining,
+	}
 }
 
 // usesLeases reports whether the rules have QUORUM or any node has a program with exclusive replicas.

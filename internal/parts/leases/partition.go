@@ -17,14 +17,16 @@ type partition struct {
 	lease time.Duration
 	// cutOffTimeout is the result of Part.cutOffTimeout.
 	cutOffTimeout time.Duration
+	// settleTime is the result of Part.settleTime.
+	settleTime time.Duration
 	// hadMajority is false during startup, when the daemon has a separate wait for the other nodes.
 	hadMajority bool
 	// cutOffAt is the last time at which the node was cut off. It is zero once the node has caught up.
 	cutOffAt time.Time
-	// unheardAt is the time, on the clock of fence.Now, from which the wait for one lease counts. It advances until a
+	// unheardAt is the time, on the clock of fence.Now, from which settleTime counts. It advances until a
 	// majority of the voters has sent a tick after cutOffAt.
 	unheardAt time.Duration
-	// isWaiting is true until one lease duration after unheardAt, which lets the Master's orders take effect.
+	// isWaiting is true until settleTime after unheardAt, which lets the Master's orders take effect.
 	isWaiting bool
 	// isHeard is true once a majority of the voters has sent a tick after cutOffAt.
 	isHeard bool
@@ -65,7 +67,7 @@ func (p *partition) observe(v *lease.View, view *cluster.View, voters []string, 
 	if !p.isHeard {
 		p.unheardAt = mono
 	}
-	p.isWaiting = mono-p.unheardAt < p.lease
+	p.isWaiting = mono-p.unheardAt < p.settleTime
 	isUnaware := func(program *cluster.ProgramView) bool {
 		own := findOwnOffer(view, program)
 		return own != nil && own.IsJob && !own.IsOutdated && hasOtherVersion(view, program, own)

@@ -26,6 +26,7 @@ var reportJob = process.Namespec{Group: "shop", Process: "report"}
 func newPartitionTest(t *testing.T) *partitionTest {
 	program := &cluster.ProgramView{Name: reportJob}
 	pt := &partitionTest{T: t, partition: partition{lease: 5 * time.Second}, raft: lease.View{Joined: true}}
+	pt.settleTime = pt.lease
 	pt.cutOffTimeout = pt.lease / 2
 	pt.view = &cluster.View{Programs: []*cluster.ProgramView{program}}
 	for _, nick := range []string{"n1", "n2", "n3"} {
@@ -89,6 +90,14 @@ func TestJobWaitsForNewsAfterPartition(t *testing.T) {
 			pt.expect(false, "one lease duration after the first news")
 		})
 	}
+}
+
+func TestLongLeaseDoesNotProlongTheWait(t *testing.T) {
+	pt := newPartitionTest(t)
+	pt.lease *= 3
+	pt.pass(time.Minute, links{})
+	pt.pass(pt.settleTime+time.Second, links{raft: true, gossip: true})
+	pt.expect(false, "after the time for the Master's orders")
 }
 
 func TestJobWaitsForMissedDeploy(t *testing.T) {

@@ -49,6 +49,7 @@ func (d *driver) followPartition() {
 	if v := d.view.Load(); v != nil {
 		d.partition.lease = v.Duration
 		d.partition.cutOffTimeout = d.cutOffTimeout()
+		d.partition.settleTime = d.settleTime()
 		d.partition.observe(v, d.deps.Cluster.View(), d.Voters(), fence.Now(), time.Now())
 	}
 }
