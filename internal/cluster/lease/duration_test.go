@@ -172,3 +172,15 @@ func TestDefaultLeaseSurvivesBadLinks(t *testing.T) {
 		})
 	})
 }
+
+// A leader needs some time to step down. That time must count as part of the outage, as it does on a follower.
+func TestSilenceCountsFromTheCut(t *testing.T) {
+	runOwned(t, defaultLease, func(w *world, owner *host) {
+		w.cut(owner)
+		cutAt := w.time(owner).Mono
+		w.run(defaultLease*3/5, nil)
+		if late := owner.core.View().LeaderSeenAt - cutAt; late > TickPeriod(defaultLease) {
+			w.violate("the silence counts from %v after the cut", late)
+		}
+	})
+}

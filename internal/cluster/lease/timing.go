@@ -92,12 +92,29 @@ func (c *Core) Tick(now Time) {
 			c.reconcileMembers()
 			// The leader has stepped down, because no majority responded within the election timeout.
 		} else if wasLeader {
-			c.leaderSeenAt = now.Mono - c.leaderTimeout() - 1
+			c.leaderSeenAt = min(now.Mono-c.leaderTimeout()-1, g.majorityHeardAt(now.Mono))
 		}
 	}
 	if !c.hasMajority() {
 		c.seekGroup()
 	}
+}
+
+// majorityHeardAt returns when a majority of the voters last responded to this node as the leader, or now if that is
+// unknown. A leader that is cut off counts the outage from that time, so that it notices the cut as early as a follower.
+func (g *group) majorityHeardAt(now time.Duration) time.Duration {
+	times := []time.Duration{now}
+	for _, id := range g.conf.Voters {
+		if at, hasResponded := g.lastResponse[id]; hasResponded && at >= g.campaignedAt {
+			times = append(times, at)
+		}
+	}
+	majority := len(g.conf.Voters)/2 + 1
+	if len(times) < majority {
+		return now
+	}
+	slices.Sort(times)
+	return times[len(times)-majority]
 }
 
 // onLeaderMessage pauses a follower's Raft clock. The pause includes random jitter, because all followers
