@@ -59,8 +59,9 @@ func (p *ProcessView) withoutFailedNodes(nodes []*InstanceView) []*InstanceView 
 	})}
 }
 
-// withoutRejoiningNodes removes the nodes that would delay the runs of a job because they were cut off, unless all
-// nodes would. Nothing is removed if any node runs an earlier release, because that node would choose differently.
+// withoutRejoiningNodes removes the nodes that are rejoining after a partition, because they would delay the job's
+// runs. Nothing is removed if all nodes are rejoining, or if any node runs an earlier release, which would choose
+// differently.
 func (p *ProcessView) withoutRejoiningNodes(nodes []*InstanceView) []*InstanceView {
 	isEarlierRelease := func(n *InstanceView) bool { return n.Modes.Protocol < RejoiningJobsProtocol }
 	ready := matching(nodes, func(n *InstanceView) bool { return !p.At(n.Identifier).IsRejoining })

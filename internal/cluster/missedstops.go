@@ -25,7 +25,8 @@ func watchStops(procs []*proc) (isUnconfirmed func(*proc) bool) {
 	}
 }
 
-// watchOldCopies returns a function that reports whether a process may still have a copy that is running now.
+// watchOldCopies records which copies of the processes are running. The returned function reports whether a recorded
+// copy of a process may still run.
 func watchOldCopies(procs []*proc) (mayStillRun func(*proc) bool) {
 	isSameRun, isUnconfirmed := snapshotRuns(procs), watchStops(procs)
 	return func(p *proc) bool { return isSameRun(p) || isUnconfirmed(p) }
@@ -80,7 +81,7 @@ func (c *Core) repeatMissedStop(stop missedStop) (isSettled bool) {
 	if !slices.ContainsFunc(p.running, isReplacement) {
 		return false
 	}
-	c.log(Warn, "process %s is stopped on %s, which has missed the request to stop it", p.ns, n)
+	c.log(Warn, "process %s: stopping the old copy on %s, which has missed a user's stop", p.ns, n)
 	c.stopProcess(p, []*node{n}, true, Cause{Kind: ByConflict})
 	return true
 }

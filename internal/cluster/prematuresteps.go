@@ -13,7 +13,7 @@ func (c *Core) noteStepFailure(p *proc) {
 	}
 }
 
-// wasPremature reports whether a step has failed without an earlier process that can run now.
+// wasPremature reports whether a process that precedes a step was unavailable when the step failed, and can run now.
 func (c *Core) wasPremature(p *proc) bool {
 	then := p.downtime.PredecessorsAtFailure
 	return then != nil && c.countAvailablePredecessors(p) > *then

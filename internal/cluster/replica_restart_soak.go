@@ -193,8 +193,8 @@ func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 }
 
 // hasEndedAsBefore reports whether the soaking child has exited by design, like a worker that limits its own lifetime.
-// The replica must have restarted by itself with the old secrets too, and must not have run much longer with them.
-// before describes the replica when the restart began.
+// The replica must have restarted by itself with the old secrets too, and the new child must have run at least half as
+// long as the old one. before describes the replica when the restart began.
 func (t *secretsTrial) hasEndedAsBefore(before ReplicaView, ended *ProcessInfo) bool {
 	old, soaked := before.Info, t.soak.Replica.Info
 	isComparable := old != nil && before.Identifier == t.soak.Replica.Identifier && !before.hasSecretsOf(t.To)

@@ -344,7 +344,7 @@ func (c *Core) applyStartingFailure(j *job, cmd *command) {
 		return
 	}
 	strategy := p.rules.StartingFailure
-	// A repeated step for which no start waits must not take down an application that works.
+	// If a repeated step fails and no process waits for that step, the running application must not stop.
 	if strategy == rules.StartingFailureStop && cmd.isPreparation && j.onlyRepeatsSteps() {
 		strategy = rules.StartingFailureAbort
 	}

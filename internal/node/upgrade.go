@@ -10,7 +10,7 @@ import (
 )
 
 // responseGrace limits how long an upgrade waits for the response to a finished restart to be sent. The context of an
-// HTTP request ends with the response, but other callers keep theirs.
+// HTTP request ends with the response, but other callers may never cancel their contexts.
 const responseGrace = 2 * time.Second
 
 // PauseForUpgrade waits for the restarts that clients have requested through this node, if they include a wait_exit

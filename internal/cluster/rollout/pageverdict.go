@@ -164,8 +164,8 @@ func (c PageComparison) Notes() []progress.Note {
 	hasChanged := before.IsGood() && before.Status != c.New.Last.Status
 	switch {
 	case c.HasEnteredMaintenance():
-		return progress.Messages(fmt.Sprintf("warning: %s, but gave %s before the deploy; unless the site is in "+
-			"maintenance mode, a migration or an outage has broken it: %s", text, c.Initial.Last, c.hint()))
+		return progress.Messages(fmt.Sprintf("warning: %s, but gave %s before the deploy; a migration or an outage "+
+			"has broken it, unless the site is in maintenance mode: %s", text, c.Initial.Last, c.hint()))
 	case c.IsInMaintenance():
 		return progress.Messages("warning: " + text + "; unless the site is in maintenance mode, " + c.hint())
 	case c.New.IsBad():

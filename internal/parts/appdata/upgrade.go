@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// PauseForUpgrade implements base.Pauser. It waits for the moves and restores in which this node takes part. Their data
-// would be safe in an upgrade, but the command would fail, and an app that does not start would not move back.
+// PauseForUpgrade implements base.Pauser. It waits for the moves and restores in which this node takes part. An upgrade
+// would lose no data, but the move or restore would fail, and a move whose app does not start would have no rollback.
 func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
 	return p.upgrades.Pause(ctx)
 }

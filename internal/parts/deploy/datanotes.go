@@ -24,7 +24,8 @@ func (d *driver) describeData(ctx context.Context, r *rollout.Rollout, former co
 		a.describeSharing(ctx, r, app, former))
 }
 
-// describeNoSpread returns a note for the first version that would use several nodes if its files did not keep it here.
+// describeNoSpread returns a note that explains why an app's files keep all replicas on this node. Only the first
+// version that could otherwise use several nodes gets the note.
 func (a *apps) describeNoSpread(ctx context.Context, r *rollout.Rollout, app, former config.App) []progress.Note {
 	beginsToSpread := app.IsSpread && !former.IsSpread && len(r.CodeNodes) > 1
 	if !beginsToSpread || app.Sticky != config.StickyAuto || r.DataNode != a.local.NodeName {

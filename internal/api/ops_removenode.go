@@ -1,0 +1,162 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// describeWaitingApps returns a warning for each app whose data is on a node that is down.
+func describeWaitingApps(v *cluster.View, nick string) (warnings []string) {
+	for _, app := range v.AppsWithDataMarks() {
+		if v.DataPlacement(app).Node == nick && len(v.ProgramsOf(app)) > 0 {
+			warnings = append(warnings, fmt.Sprintf("%s still waits for its data on %s, and runs nowhere: "+
+				"bring that node back. %s", app, nick, ops.AdviseLastResort(app)))
+		}
+	}
+	return warnings
+}
+
+// warnOfLogins returns the warning for the clients of a removed node. A login string has a fixed list of nodes.
+func warnOfLogins(nick string) string {
+	return "logins that know only " + nick + ", as in CI or a backup job, no longer reach the cluster: " +
+		"renew each with supervisorctl token revoke NAME, then token create NAME --login"
+}
+
+// removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
+// down is deleted from the member lists of the other nodes.
+func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
+	view := o.cluster.View()
+	n := view.Instance(t.identifier)
+	if n == nil {
+		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
+	}
+	wasHolder := slices.Contains(o.nodeDirectory().Holders, n.Nick)
+	if n != view.Self && n.State != cluster.InstanceRunning {
+		return o.removeAbsentNode(ctx, t, n.Nick)
+	}
+	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
+		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
+	}
+	begun, err := o.beginDrain(ctx, t, false)
+	if _, isUnanswered := errors.AsType[unansweredError](err); isUnanswered {
+		if o.awaitLoss(ctx, t) {
+			return o.removeAbsentNode(ctx, t, n.Nick)
+		}
+		err = fmt.Errorf("%w; it does not count as lost, so it is not removed: "+
+			"check it with supervisorctl nodes, and repeat the command", err)
+	}
+	if err != nil {
+		return failedChange(t, err)
+	}
+	change := o.awaitDrain(ctx, t, begun.names)
+	change.Warnings = append(change.Warnings, begun.warnings...)
+	if change.Error == "" && change.State != nodeDrained {
+		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere"
+	}
+	if change.Error != "" {
+		return change
+	}
+	if n == view.Self && o.rollouts != nil {
+		if err := o.rollouts.HandOverVersions(ctx); err != nil {
+			change.Error = err.Error()
+			return change
+		}
+	}
+	var remote ops.NodeChange
+	if n == view.Self {
+		err = o.leaveCluster(ctx, n.Nick)
+	} else {
+		remote, err = o.changeRemoteNode(ctx, t, "ops.remove_node")
+		change.Warnings = append(change.Warnings, remote.Warnings...)
+	}
+	if err != nil {
+		change.Error = err.Error()
+		return change
+	}
+	change.State = nodeRemoved
+	if len(remote.Warnings) == 0 {
+		change.Warnings = append(change.Warnings, o.membership.RemovalWarnings(n.Nick, wasHolder)...)
+	}
+	if warning := warnOfLogins(n.Nick); !slices.Contains(remote.Warnings, warning) {
+		change.Warnings = append(change.Warnings, warning)
+	}
+	isOnlyEntry := n == view.Self && len(o.clusterOptions.Instances) <= 1
+	if o.isInSupvisorsList(t) && !isOnlyEntry {
+		change.Note = removeFromListHint
+	}
+	return change
+}
+
+// removeAbsentNode deletes a node that is down from the member lists.
+func (o *operations) removeAbsentNode(ctx context.Context, t target, nick string) ops.NodeChange {
+	if o.isInSupvisorsList(t) {
+		return failedChange(t, errors.New(removeFromListHint))
+	}
+	view := o.cluster.View()
+	wasHolder := slices.Contains(o.nodeDirectory().Holders, nick)
+	if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.identifier}); err != nil {
+		return failedChange(t, err)
+	}
+	if err := o.retireVoter(ctx, nick); err != nil {
+		return failedChange(t, err)
+	}
+	warnings := append(o.membership.RemovalWarnings(nick, wasHolder), describeWaitingApps(view, nick)...)
+	warnings = append(warnings, warnOfLogins(nick))
+	return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
+}
+
+func (o *operations) isInSupvisorsList(t target) bool {
+	isTarget := func(id cluster.Identity) bool { return id.Identifier == t.identifier }
+	return slices.ContainsFunc(o.clusterOptions.Instances, isTarget)
+}
+
+// lossTimeout is longer than the cluster takes by default to count a silent node as lost.
+const lossTimeout = 15 * time.Second
+
+// awaitLoss reports whether the cluster counts a node as lost within lossTimeout. A node behind a cut link
+// is not lost, and neither is a node that restarts.
+func (o *operations) awaitLoss(ctx context.Context, t target) bool {
+	ctx, cancel := context.WithTimeout(ctx, lossTimeout)
+	defer cancel()
+	views, end := o.membership.Watch()
+	defer end()
+	for ctx.Err() == nil {
+		select {
+		case v := <-views:
+			if n := v.Instance(t.identifier); n != nil && n.DownReason.Kind == cluster.WasLost {
+				return true
+			}
+		case <-ctx.Done():
+		}
+	}
+	return false
+}
+
+// leaveCluster takes this node, which is drained, out of its cluster.
+func (o *operations) leaveCluster(ctx context.Context, nick string) error {
+	if err := o.retireVoter(ctx, nick); err != nil {
+		return err
+	}
+	if err := o.membership.Leave(ctx); err != nil {
+		return err
+	}
+	o.membership.ReleaseAuthority(ctx)
+	return nil
+}
+
+func (o *operations) retireVoter(ctx context.Context, nick string) error {
+	if o.owners == nil {
+		return nil
+	}
+	return o.owners.RetireVoter(ctx, nick)
+}
+
+// removeFromListHint explains how to remove a node that the option supvisors_list still names.
+const removeFromListHint = "it is in supvisors_list: remove it from that option on all other nodes, " +
+	"then restart their daemons one after the other (drain, reload, undrain)"
