@@ -27,6 +27,8 @@ type appDriver struct {
 	// spared lists the replicas that were serving when the budget refused their replacement, and the surplus ones
 	// that a lenient trial has skipped.
 	spared []*child
+	// nextSparedRetry is the earliest time of the next attempt to replace a spared replica.
+	nextSparedRetry time.Duration
 }
 
 func (d *appDriver) boot() {
@@ -49,6 +51,7 @@ func (d *appDriver) poll() bool {
 		d.hasStarted = true
 		d.offerPrograms()
 	}
+	d.retrySpared()
 	return d.rolloutNode.poll()
 }
 

@@ -36,6 +36,8 @@ func (d *appDriver) runTask(r *routine, task rollout.Task) rollout.Outcome {
 		r.sleep(d.w.between(0, time.Second))
 	case rollout.Rollback:
 		outcome.Err = d.rollBack(r, task)
+	case rollout.ReplaceSpared:
+		d.replaceSpared(r)
 	case rollout.Commit:
 		d.dropPrograms(r, func(*child) bool { return false })
 	case rollout.Adopt:
