@@ -134,8 +134,8 @@ type Core struct {
 	recentStarts []*command
 	// missedStops lists the stops that lost nodes have not confirmed.
 	missedStops []missedStop
-	failures     failureHandler
-	lost         []loss
+	failures    failureHandler
+	lost        []loss
 	// frozen is the union of the Frozen records of all nodes. reviewFrozen maintains it.
 	frozen []Frozen
 	// conciliated lists the conflicts that the last automatic conciliation handled.
