@@ -6,10 +6,11 @@ RELEASES ?= 51f60cf3
 
 .PHONY: all browser daemons upgrade skipped blackbox
 
-# The browser mostly waits, so the other Go tests run beside it. The black-box suites measure times, so they run alone.
+# The browser mostly waits, so the other Go tests run beside it. The upgrade runs alone, because a busy machine can lose the
+# 5 s leases of release 0.4. So do the black-box suites, because they measure times.
 all:
-	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons upgrade skipped; \
-		status=$$?; $(MAKE) -f test/system/parts.mk blackbox && exit $$status
+	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons skipped; \
+		status=$$?; $(MAKE) -f test/system/parts.mk upgrade blackbox && exit $$status
 
 browser:
 	cd test/system/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
