@@ -21,8 +21,9 @@ import (
 // daemon.
 type Membership interface {
 	// Drain makes the cluster move its managed processes off this node until Undrain is called. It returns the
-	// processes that were running when the drain began. If isForced is true, a replica moves even if its successor fails.
-	Drain(ctx context.Context, isForced bool) (processes []string, err error)
+	// processes that were running when the drain began, and the value of cluster.Drain.Attempt. If isForced is true,
+	// a replica moves even if its successor fails.
+	Drain(ctx context.Context, isForced bool) (processes []string, attempt int, err error)
 	// Undrain lets the cluster start processes on this node again. If the node has left the cluster, it
 	// rejoins.
 	Undrain(ctx context.Context) error
@@ -137,10 +138,9 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 			continue
 		}
 		if wait {
-			changes[i] = o.awaitDrain(ctx, t, begun[i].names)
+			changes[i] = o.awaitDrain(ctx, t, begun[i])
 		} else {
-			processes := append(o.locateMoved(ctx, t, begun[i].names), o.locateReplicas(ctx, t, begun[i].names, false)...)
-			changes[i] = ops.NodeChange{Node: t.name, State: nodeDraining, Processes: processes}
+			changes[i] = o.predictDrain(ctx, t, begun[i])
 		}
 		changes[i].Warnings = append(changes[i].Warnings, begun[i].warnings...)
 	}
@@ -155,24 +155,15 @@ func failedChange(t target, err error) ops.NodeChange {
 	return ops.NodeChange{Node: t.name, Processes: []ops.ProcessChange{}, Error: text}
 }
 
-// A begunDrain has the names of the processes that must move, and the warnings about the files that stay behind.
-type begunDrain struct{ names, warnings []string }
-
-// beginDrain starts to drain a node.
-func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) (begunDrain, error) {
-	before := o.cluster.View().Instance(t.identifier)
-	begun, err := o.markDrained(ctx, t, isForced)
-	if err == nil && before != nil && before.Drain != nil && len(before.Drain.FailedSpares) > 0 {
-		o.awaitNextAttempt(ctx, before)
+// beginDrain starts to drain a node. If the node is drained already, it tries the failed moves again.
+func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) (begun begunDrain, err error) {
+	if n := o.cluster.View().Instance(t.identifier); n != nil {
+		begun.previous = n.Drain
 	}
-	return begun, err
-}
-
-func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (begun begunDrain, err error) {
 	if t.identifier == o.cluster.View().Self.Identifier {
 		begun.warnings, err = o.checkDrainKeepsData(ctx, isForced)
 		if err == nil {
-			begun.names, err = o.membership.Drain(ctx, isForced)
+			begun.names, begun.attempt, err = o.membership.Drain(ctx, isForced)
 		}
 		return begun, err
 	}
@@ -184,7 +175,7 @@ func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (
 	for _, p := range change.Processes {
 		begun.names = append(begun.names, p.Name)
 	}
-	begun.warnings = change.Warnings
+	begun.warnings, begun.attempt = change.Warnings, change.Attempt
 	return begun, err
 }
 
@@ -263,18 +254,28 @@ func (o *operations) changeRemoteNode(ctx context.Context, t target, method stri
 	return changes[0], nil
 }
 
+// predictDrain returns where the processes of the node are expected to run, without waiting for their moves.
+func (o *operations) predictDrain(ctx context.Context, t target, begun begunDrain) ops.NodeChange {
+	if begun.previous != nil && len(begun.previous.FailedSpares) > 0 {
+		o.awaitAttempt(ctx, t, begun)
+	}
+	processes := append(o.locateMoved(ctx, t, begun.names), o.locateReplicas(ctx, t, begun.names, false)...)
+	return ops.NodeChange{Node: t.name, State: nodeDraining, Processes: processes, Attempt: begun.attempt}
+}
+
 // notMovedReason is the reason for a process that could leave a drained node, but is still there.
 const notMovedReason = "the Master has not moved it yet"
 
 // awaitDrain waits until all processes that can move have left the node, and returns the outcome.
-func (o *operations) awaitDrain(ctx context.Context, t target, names []string) ops.NodeChange {
+func (o *operations) awaitDrain(ctx context.Context, t target, begun begunDrain) ops.NodeChange {
+	o.awaitAttempt(ctx, t, begun)
 	views, end := o.membership.Watch()
 	defer end()
 	change := ops.NodeChange{Node: t.name, State: nodeDrained}
 	if err := node.WaitDrain(ctx, views, t.identifier); err != nil {
 		change.State, change.Error = nodeDraining, err.Error()
 	}
-	change.Processes = o.locateMoved(ctx, t, names)
+	change.Processes = o.locateMoved(ctx, t, begun.names)
 	for i, p := range change.Processes {
 		if now := o.cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" &&
 			slices.Contains(now.Running, t.identifier) {
@@ -282,7 +283,7 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) o
 			change.Processes[i].Reason = notMovedReason
 		}
 	}
-	replicas := o.locateReplicas(ctx, t, names, true)
+	replicas := o.locateReplicas(ctx, t, begun.names, true)
 	change.Processes = append(change.Processes, replicas...)
 	pages := o.newPageWarner(o.cluster.View())
 	for _, r := range replicas {

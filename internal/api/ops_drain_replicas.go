@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -77,28 +76,6 @@ func (o *operations) locateReplicas(
 		}
 	}
 	return list
-}
-
-// nextAttemptTimeout is how long a repeated drain may take to show in the local view.
-const nextAttemptTimeout = 10 * time.Second
-
-// awaitNextAttempt waits until the local view shows that the drain of a node was repeated. Otherwise the failed spare
-// of the previous attempt would count as the result of this one.
-func (o *operations) awaitNextAttempt(ctx context.Context, before *cluster.InstanceView) {
-	ctx, cancel := context.WithTimeout(ctx, nextAttemptTimeout)
-	defer cancel()
-	views, end := o.membership.Watch()
-	defer end()
-	for {
-		select {
-		case v := <-views:
-			if now := v.Instance(before.Identifier); now == nil || now.Drain != before.Drain {
-				return
-			}
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // remainingSurplus returns the processes of a program that should end with the drain of t, but are still up there.

@@ -54,7 +54,7 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	if err != nil {
 		return failedChange(t, err)
 	}
-	change := o.awaitDrain(ctx, t, begun.names)
+	change := o.awaitDrain(ctx, t, begun)
 	change.Warnings = append(change.Warnings, begun.warnings...)
 	if change.Error == "" && change.State != nodeDrained {
 		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere"

@@ -12,6 +12,8 @@ type NodeChange struct {
 	// Warnings says what a drained or removed node keeps on its disk, and what became of the key of the authority.
 	// It also names the moved replicas whose page is bad.
 	Warnings []string `xmlrpc:"warnings,omitempty"`
+	// Attempt is the number of the drain that ops.drain has begun without waiting for it.
+	Attempt int `xmlrpc:"attempt,omitempty"`
 }
 
 // ProcessChange says on which node a process of a drained node runs or will run.

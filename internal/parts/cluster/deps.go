@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
@@ -50,6 +51,8 @@ type resources struct {
 	CaughtUp <-chan struct{}
 
 	removal removalState
+	// drainAttempts counts the requests of users to drain this node.
+	drainAttempts atomic.Int64
 }
 
 // NewPlan returns the part that reads the cluster options and the rules files.

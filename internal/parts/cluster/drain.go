@@ -47,10 +47,10 @@ func (p drainer) load() (r availabilityRecord) {
 }
 
 // Drain implements api.Membership.
-func (p drainer) Drain(ctx context.Context, isForced bool) ([]string, error) {
+func (p drainer) Drain(ctx context.Context, isForced bool) (processes []string, attempt int, err error) {
 	v := p.Cluster.View()
 	if !v.Self.Availability.IsMember() {
-		return nil, node.ErrNoMember
+		return nil, 0, node.ErrNoMember
 	}
 	r := p.load()
 	if !r.Drained {
@@ -78,8 +78,9 @@ func (p drainer) Drain(ctx context.Context, isForced bool) ([]string, error) {
 	p.State.Keep(availabilityFile, r)
 	drain := r.drain()
 	drain.IsForced = isForced
+	drain.Attempt = int(p.drainAttempts.Add(1))
 	p.Cluster.SetDrained(drain)
-	return r.Processes, nil
+	return r.Processes, drain.Attempt, nil
 }
 
 // Undrain implements api.Membership.

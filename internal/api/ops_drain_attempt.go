@@ -1,0 +1,50 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// A begunDrain is an attempt to drain a node, which that node has accepted.
+type begunDrain struct {
+	names    []string       // the processes that must move
+	warnings []string       // about the files that stay behind
+	attempt  int            // the value of cluster.Drain.Attempt
+	previous *cluster.Drain // the node's drain in the local view before this attempt, or nil
+}
+
+// attemptTimeout is how long an attempt may take to appear in the local view.
+const attemptTimeout = 10 * time.Second
+
+// awaitAttempt waits until the local view has caught up with an attempt. The response of the node can overtake its
+// reports, so a failure of an earlier attempt could otherwise count as the result of this one.
+func (o *operations) awaitAttempt(ctx context.Context, t target, begun begunDrain) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	views, end := o.membership.Watch()
+	defer end()
+	for {
+		select {
+		case v := <-views:
+			n := v.Instance(t.identifier)
+			if n == nil || n.State != cluster.InstanceRunning || begun.isVisibleIn(n) {
+				return
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// isVisibleIn reports whether the view of the node includes this attempt or a later one.
+func (b begunDrain) isVisibleIn(n *cluster.InstanceView) bool {
+	switch {
+	case n.Drain == nil: // A node that is already leaving the cluster does not publish the drain of a user.
+		return n.Availability >= cluster.Draining
+	case b.attempt == 0: // Releases up to 0.4 do not number their attempts.
+		return n.Drain != b.previous
+	}
+	return n.Drain.Attempt >= b.attempt
+}
