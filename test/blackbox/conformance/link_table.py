@@ -70,7 +70,7 @@ def copy_data(lab: Lab) -> None:
 
     def has_arrived() -> bool:
         (status,) = json.loads(lab.others[0].must("data copied -o json"))
-        return any(state["kind"] == "copy" and state["size"] == len(data) for state in status["states"])
+        return any(state["kind"] == "copy" and state["size"] == len(data) for state in status.get("states", []))
 
     need(soon(ROLLOUT_PATIENCE, has_arrived, pause=5), "the copy does not arrive")
 
