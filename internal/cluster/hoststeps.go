@@ -108,8 +108,7 @@ func (c *Core) awaitsPreparation(j *job, cmd *command, n *node) bool {
 		case c.mayRepeatStep(j, step, on):
 			preparations = append(preparations, newPreparation(step, on, cmd.cause))
 		case step.holdsUpSequence():
-			cmd.failedOn.add(n, "the required step "+step.ns.String()+" has not succeeded on its host")
-			cmd.node = nil
+			cmd.avoidUnprepared(n, step)
 			c.startGroup(j, []*command{cmd})
 			return true
 		}
@@ -125,6 +124,49 @@ func (c *Core) awaitsPreparation(j *job, cmd *command, n *node) bool {
 	}
 	j.planned[position] = append(j.planned[position], cmd)
 	return true
+}
+
+// avoidUnprepared makes a start choose its node again, without n, whose host lacks a required step.
+func (cmd *command) avoidUnprepared(n *node, step *proc) {
+	cmd.failedOn.add(n, "the required step "+step.ns.String()+" has not succeeded on its host")
+	cmd.node = nil
+}
+
+// divertFailovers handles the failed repetition of a pinned step. Only the step's own host needs that repetition, so
+// processes that are leaving a lost or drained node can use another host. If all planned starts of the job can do so,
+// divertFailovers sends them there and returns true.
+func (c *Core) divertFailovers(j *job, step *proc) bool {
+	pinned := c.pinnedNode(step)
+	if pinned == nil || j.app.staysTogether() {
+		return false
+	}
+	isPreparation := func(cmd *command) bool { return cmd.isPreparation }
+	isOtherHost := func(n *node) bool { return !pinned.sharesMachine(n) }
+	starts := slices.DeleteFunc(slices.Collect(inOrder(nil, j.planned)), isPreparation)
+	needsStep := func(cmd *command) bool {
+		return !cmd.isFailover() || !slices.ContainsFunc(c.failoverNodes(cmd.proc), isOtherHost)
+	}
+	if len(starts) == 0 || slices.ContainsFunc(starts, needsStep) {
+		return false
+	}
+	for _, cmd := range starts {
+		for _, n := range matching(c.nodes, pinned.sharesMachine) {
+			cmd.avoidUnprepared(n, step)
+		}
+	}
+	// Later steps must not run without the failed one. Each start plans the steps that its new host lacks.
+	for position, group := range j.planned {
+		if j.planned[position] = slices.DeleteFunc(group, isPreparation); len(j.planned[position]) == 0 {
+			delete(j.planned, position)
+		}
+	}
+	return true
+}
+
+// isFailover reports whether the cluster starts a process by itself, in order to replace a copy that was running.
+func (cmd *command) isFailover() bool {
+	isAfterElection := cmd.cause.Kind == BySequence && cmd.proc.lostWithNode()
+	return cmd.cause.Kind.isUrgent() || isAfterElection
 }
 
 // mayRepeatStep reports whether a job may run a step on a node that lacks it. A step that has failed there, or that a

@@ -343,6 +343,10 @@ func (c *Core) applyStartingFailure(j *job, cmd *command) {
 	if !p.rules.Required {
 		return
 	}
+	if cmd.isPreparation && p.holdsUpSequence() && c.divertFailovers(j, p) {
+		c.log(Warn, "application %s: the failover avoids the host on which the step %s has failed", j.app.name, p.ns)
+		return
+	}
 	strategy := p.rules.StartingFailure
 	// If a repeated step fails and no process waits for that step, the running application must not stop.
 	if strategy == rules.StartingFailureStop && cmd.isPreparation && j.onlyRepeatsSteps() {
