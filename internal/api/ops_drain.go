@@ -155,7 +155,7 @@ func failedChange(t target, err error) ops.NodeChange {
 	return ops.NodeChange{Node: t.name, Processes: []ops.ProcessChange{}, Error: text}
 }
 
-// beginDrain starts to drain a node. If the node is drained already, it tries the failed moves again.
+// beginDrain starts to drain a node. If the node is already marked as drained, the failed moves are retried.
 func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) (begun begunDrain, err error) {
 	if n := o.cluster.View().Instance(t.identifier); n != nil {
 		begun.previous = n.Drain

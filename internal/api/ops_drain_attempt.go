@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// A begunDrain is an attempt to drain a node, which that node has accepted.
+// A begunDrain describes a drain request that the target node has accepted.
 type begunDrain struct {
 	names    []string       // the processes that must move
 	warnings []string       // about the files that stay behind
@@ -18,8 +18,8 @@ type begunDrain struct {
 // attemptTimeout is how long an attempt may take to appear in the local view.
 const attemptTimeout = 10 * time.Second
 
-// awaitAttempt waits until the local view has caught up with an attempt. The response of the node can overtake its
-// reports, so a failure of an earlier attempt could otherwise count as the result of this one.
+// awaitAttempt waits until the local view shows a drain attempt. The node's response can arrive before its reports, so
+// the caller could otherwise mistake an earlier failure for the result of this attempt.
 func (o *operations) awaitAttempt(ctx context.Context, t target, begun begunDrain) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
@@ -41,7 +41,7 @@ func (o *operations) awaitAttempt(ctx context.Context, t target, begun begunDrai
 // isVisibleIn reports whether the view of the node includes this attempt or a later one.
 func (b begunDrain) isVisibleIn(n *cluster.InstanceView) bool {
 	switch {
-	case n.Drain == nil: // A node that is already leaving the cluster does not publish the drain of a user.
+	case n.Drain == nil: // A node that is already leaving the cluster does not publish a drain that a user requests.
 		return n.Availability >= cluster.Draining
 	case b.attempt == 0: // Releases up to 0.4 do not number their attempts.
 		return n.Drain != b.previous

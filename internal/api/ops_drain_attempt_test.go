@@ -35,10 +35,13 @@ func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
 		attempt int
 		drains  []*cluster.Drain // Only the last one includes the attempt.
 	}{
-		"late failure":  {2, []*cluster.Drain{nil, {Attempt: 1}, {Attempt: 1, FailedSpares: failures}, {Attempt: 2}}},
-		"own failure":   {2, []*cluster.Drain{{Attempt: 1}, {Attempt: 2, FailedSpares: failures}}},
-		"later attempt": {2, []*cluster.Drain{{Attempt: 1}, {Attempt: 3}}},
-		"release 0.4":   {0, []*cluster.Drain{nil, {}}},
+		"late failure": {
+			attempt: 2,
+			drains:  []*cluster.Drain{nil, {Attempt: 1}, {Attempt: 1, FailedSpares: failures}, {Attempt: 2}},
+		},
+		"own failure":   {attempt: 2, drains: []*cluster.Drain{{Attempt: 1}, {Attempt: 2, FailedSpares: failures}}},
+		"later attempt": {attempt: 2, drains: []*cluster.Drain{{Attempt: 1}, {Attempt: 3}}},
+		"release 0.4":   {attempt: 0, drains: []*cluster.Drain{nil, {}}},
 	} {
 		world.calls = func(string, []any) (any, error) {
 			return []any{rpc.Map{{Name: "attempt", Value: c.attempt}}}, nil
@@ -54,7 +57,7 @@ func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
 			}
 			o.awaitAttempt(t.Context(), n2, begun)
 			if waited := time.Since(start); len(w.views) > 0 || waited > 0 {
-				t.Errorf("%s: the wait ended after %v with %d unread views, want neither", name, waited, len(w.views))
+				t.Errorf("%s: waited %v and left %d views unread, want 0s and 0 views", name, waited, len(w.views))
 			}
 		})
 	}

@@ -108,7 +108,7 @@ func (c *Core) awaitsPreparation(j *job, cmd *command, n *node) bool {
 		case c.mayRepeatStep(j, step, on):
 			preparations = append(preparations, newPreparation(step, on, cmd.cause))
 		case step.holdsUpSequence():
-			cmd.avoidUnprepared(n, step)
+			cmd.excludeUnpreparedNode(n, step)
 			c.startGroup(j, []*command{cmd})
 			return true
 		}
@@ -126,44 +126,51 @@ func (c *Core) awaitsPreparation(j *job, cmd *command, n *node) bool {
 	return true
 }
 
-// avoidUnprepared makes a start choose its node again, without n, whose host lacks a required step.
-func (cmd *command) avoidUnprepared(n *node, step *proc) {
+// excludeUnpreparedNode excludes n, because a required step has not succeeded on its host. The cluster then chooses
+// another node for the command.
+func (cmd *command) excludeUnpreparedNode(n *node, step *proc) {
 	cmd.failedOn.add(n, "the required step "+step.ns.String()+" has not succeeded on its host")
 	cmd.node = nil
 }
 
-// divertFailovers handles the failed repetition of a pinned step. Only the step's own host needs that repetition, so
-// processes that are leaving a lost or drained node can use another host. If all planned starts of the job can do so,
-// divertFailovers sends them there and returns true.
-func (c *Core) divertFailovers(j *job, step *proc) bool {
+// canDivertFailovers reports whether a job can continue after the repetition of a step has failed. Only the host of a
+// pinned step needs that repetition, so every waiting process must be failing over, and be allowed on another host.
+func (c *Core) canDivertFailovers(j *job, step *proc) bool {
 	pinned := c.pinnedNode(step)
 	if pinned == nil || j.app.staysTogether() {
 		return false
 	}
-	isPreparation := func(cmd *command) bool { return cmd.isPreparation }
 	isOtherHost := func(n *node) bool { return !pinned.sharesMachine(n) }
-	starts := slices.DeleteFunc(slices.Collect(inOrder(nil, j.planned)), isPreparation)
 	needsStep := func(cmd *command) bool {
 		return !cmd.isFailover() || !slices.ContainsFunc(c.failoverNodes(cmd.proc), isOtherHost)
 	}
-	if len(starts) == 0 || slices.ContainsFunc(starts, needsStep) {
-		return false
-	}
-	for _, cmd := range starts {
-		for _, n := range matching(c.nodes, pinned.sharesMachine) {
-			cmd.avoidUnprepared(n, step)
-		}
-	}
-	// Later steps must not run without the failed one. Each start plans the steps that its new host lacks.
-	for position, group := range j.planned {
-		if j.planned[position] = slices.DeleteFunc(group, isPreparation); len(j.planned[position]) == 0 {
-			delete(j.planned, position)
-		}
-	}
-	return true
+	waiting := withoutPreparations(slices.Collect(inOrder(nil, j.planned)))
+	return len(waiting) > 0 && !slices.ContainsFunc(waiting, needsStep)
 }
 
-// isFailover reports whether the cluster starts a process by itself, in order to replace a copy that was running.
+// divertFailovers excludes the host of a failed pinned step from the planned starts of a job. It drops the other
+// repeated steps, which must not run after that failure. The steps that the new hosts lack are planned later.
+func (c *Core) divertFailovers(j *job, step *proc) {
+	pinned := c.pinnedNode(step)
+	c.log(Warn, "application %s: the required step %s has failed on %s, so the waiting processes start on other hosts",
+		j.app.name, step.ns, pinned)
+	planned := map[int][]*command{}
+	for position, group := range j.planned {
+		for _, cmd := range withoutPreparations(group) {
+			for _, n := range matching(c.nodes, pinned.sharesMachine) {
+				cmd.excludeUnpreparedNode(n, step)
+			}
+			planned[position] = append(planned[position], cmd)
+		}
+	}
+	j.planned = planned
+}
+
+func withoutPreparations(commands []*command) []*command {
+	return matching(commands, func(cmd *command) bool { return !cmd.isPreparation })
+}
+
+// isFailover reports whether cmd is an automatic start of a process that was running before.
 func (cmd *command) isFailover() bool {
 	isAfterElection := cmd.cause.Kind == BySequence && cmd.proc.lostWithNode()
 	return cmd.cause.Kind.isUrgent() || isAfterElection

@@ -350,7 +350,7 @@ type Drain struct {
 	Held    []string `json:"held,omitempty"`     // Held lists the managed processes that were up before the drain.
 	// IsForced is true if a replica moves even if its spare fails, or its page is bad on the new node.
 	IsForced bool `json:"forced,omitempty"`
-	// Attempt grows each time that a user drains the node. Releases up to 0.4 send 0.
+	// Attempt counts the drain requests since the start of the daemon. Releases up to 0.4 send 0.
 	Attempt int `json:"attempt,omitempty"`
 	// FailedSpares holds the failures of this attempt. It is set by the Core of the drained node.
 	FailedSpares []FailedSpare `json:"failed_spares,omitempty"`

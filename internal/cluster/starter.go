@@ -343,8 +343,8 @@ func (c *Core) applyStartingFailure(j *job, cmd *command) {
 	if !p.rules.Required {
 		return
 	}
-	if cmd.isPreparation && p.holdsUpSequence() && c.divertFailovers(j, p) {
-		c.log(Warn, "application %s: the failover avoids the host on which the step %s has failed", j.app.name, p.ns)
+	if cmd.isPreparation && p.holdsUpSequence() && c.canDivertFailovers(j, p) {
+		c.divertFailovers(j, p)
 		return
 	}
 	strategy := p.rules.StartingFailure

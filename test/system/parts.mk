@@ -6,8 +6,8 @@ RELEASES ?= 51f60cf3
 
 .PHONY: all browser daemons upgrade skipped blackbox
 
-# The browser mostly waits, so the other Go tests run beside it. The upgrade runs alone, because a busy machine can lose the
-# 5 s leases of release 0.4. So do the black-box suites, because they measure times.
+# The browser mostly waits, so the other Go tests run beside it. The upgrade test runs alone, because the 5 s leases of
+# release 0.4 can expire on a busy machine. The black-box suites also run alone, because they measure times.
 all:
 	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons skipped; \
 		status=$$?; $(MAKE) -f test/system/parts.mk upgrade blackbox && exit $$status

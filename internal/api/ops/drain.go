@@ -12,7 +12,7 @@ type NodeChange struct {
 	// Warnings says what a drained or removed node keeps on its disk, and what became of the key of the authority.
 	// It also names the moved replicas whose page is bad.
 	Warnings []string `xmlrpc:"warnings,omitempty"`
-	// Attempt is the number of the drain that ops.drain has begun without waiting for it.
+	// Attempt is the sequence number of the drain request. It is set only if ops.drain returns without waiting.
 	Attempt int `xmlrpc:"attempt,omitempty"`
 }
 

@@ -25,8 +25,8 @@ func (p *Part) cutOffTimeout() time.Duration {
 	return p.duration() / 2
 }
 
-// settleTime returns how long a node delays its jobs after a network partition, counted from when it reaches a majority
-// again. No lease has to expire in that time, so the wait does not grow with the default lease.
+// settleTime returns how long a node delays its jobs after a network partition. The delay begins when the node can
+// contact a majority again. No lease has to expire in that time, so the delay does not grow with the default lease.
 func (p *Part) settleTime() time.Duration {
 	return cmp.Or(p.deps.Config.Supvisors.OwnershipLease, lease.FormerDefault)
 }
