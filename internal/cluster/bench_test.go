@@ -102,15 +102,19 @@ func BenchmarkStartApplication(b *testing.B) {
 // BenchmarkLaunch measures one node during the startup of a 50-node cluster. Each peer sends its Report, and
 // then one delta for each node that it connects to.
 func BenchmarkLaunch(b *testing.B) {
-	costtest.Guard(b, costtest.Budget{Allocs: 22_000, Calls: 10}, func() {
+	var changes []*ModesChange
+	nodes := newLab(b, "", withNodes(50), "shop:db").c.nodes
+	for _, state := range []InstanceState{InstanceChecking, InstanceRunning} {
+		for _, seen := range nodes {
+			changes = append(changes, &ModesChange{Instances: map[string]InstanceState{seen.id.Identifier: state}})
+		}
+	}
+	costtest.Guard(b, costtest.Budget{Allocs: 17_000, Calls: 10}, func() {
 		l := newLab(b, "", withNodes(50), "shop:db")
 		for _, n := range l.c.nodes[1:] {
 			l.join(n.id.Nick, "shop:db")
-			for _, state := range []InstanceState{InstanceChecking, InstanceRunning} {
-				for _, seen := range l.c.nodes {
-					change := &ModesChange{Instances: map[string]InstanceState{seen.id.Identifier: state}}
-					l.delta(n.id.Nick, Delta{ModesChange: change})
-				}
+			for _, change := range changes {
+				l.delta(n.id.Nick, Delta{ModesChange: change})
 			}
 		}
 		if l.wait(batchInterval); !l.c.isTopologyAgreed() {
