@@ -276,12 +276,14 @@ func TestHalfABody(t *testing.T) {
 
 // The timeout for the body does not limit the call, but a client that disconnects cancels the call.
 func TestCallerLeaves(t *testing.T) {
+	caller, leave := context.WithCancel(t.Context())
+	defer leave()
 	over := make(chan int, 1)
 	h := &Handler{
 		Table:       testTable(t),
 		BodyTimeout: 10 * time.Millisecond,
 		Observe: func(_ string, d time.Duration, fault int) {
-			if d < 40*time.Millisecond {
+			if caller.Err() == nil {
 				t.Errorf("the call ended after %v, before its caller left", d)
 			}
 			over <- fault
@@ -295,6 +297,7 @@ func TestCallerLeaves(t *testing.T) {
 		t.Fatal("the call is over while its caller waits")
 	case <-time.After(50 * time.Millisecond):
 	}
+	leave()
 	conn.Close()
 	select {
 	case fault := <-over:
