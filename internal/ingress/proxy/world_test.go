@@ -286,13 +286,26 @@ func (w *world) dial(ctx context.Context, network, address string) (net.Conn, er
 	case *pipeListener:
 		client, server := net.Pipe()
 		select {
-		case l.conns <- server:
-			return client, nil
+		case l.conns <- pipeConn{server}:
+			return pipeConn{client}, nil
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
 	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+// A pipeConn is one end of a [net.Pipe], on which a write with a deadline fails at once. Only closing messages, such as
+// the close_notify alert of TLS, have a deadline. A pipe has no buffer, so if both ends sent one, both would wait for their
+// deadlines while package http holds its mutexes. That is a deadlock, because the clock of a bubble does not advance while
+// a goroutine waits for a mutex.
+type pipeConn struct{ net.Conn }
+
+func (c pipeConn) SetWriteDeadline(deadline time.Time) error {
+	if !deadline.IsZero() {
+		deadline = time.Now()
+	}
+	return c.Conn.SetWriteDeadline(deadline)
 }
 
 // A pipeListener has no backlog: without a server, it behaves like a host that is switched off.
