@@ -121,7 +121,7 @@ func drainProgress(
 			// A process that waits for its dependencies does not count as moving, because they may never start.
 			waits := slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool { return at.Info.WaitsForOthers })
 			isChanging := p.State == process.Starting || p.State == process.Backoff || p.State == process.Stopping
-			moving = moving || seenRunning[p.Namespec] && !waits && isChanging
+			moving = moving || !waits && isChanging && wasHeld(n, p.Namespec, seenRunning)
 		}
 	}
 	isMovable := func(ns process.Namespec) bool { return seenRunning[ns] && !slices.Contains(n.Locks, ns.Group) }

@@ -44,6 +44,23 @@ func TestMoved(t *testing.T) {
 	}
 }
 
+func TestDrainWaitsForProcessThatLeftBeforeTheFirstView(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const startDuration = 3 * orderTransitTime
+		views, began := make(chan *cluster.View, 2), time.Now()
+		send := func(d drainView) {
+			v := d.view()
+			v.Self.Drain = &cluster.Drain{Held: []string{"web"}}
+			views <- v
+		}
+		send(drainView{there: process.Starting, busy: true})
+		time.AfterFunc(startDuration, func() { send(drainView{there: process.Running}) })
+		if err := WaitDrain(t.Context(), views, "n1"); err != nil || time.Since(began) != startDuration {
+			t.Errorf("got %v after %s, want success after %s", err, time.Since(began), startDuration)
+		}
+	})
+}
+
 func TestDrainNamesStickyAppThatIsStopped(t *testing.T) {
 	self := cluster.Identity{Identifier: "n1", Nick: "n1"}
 	cfg := cluster.Config{Self: "n1", Instances: []cluster.Identity{self}}

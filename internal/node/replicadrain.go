@@ -62,7 +62,7 @@ func movingReplicas(
 		for _, r := range p.Replicas {
 			willLeave := r.Identifier == n.Identifier && r.WillMove && mayMove && r.HeldBack == ""
 			willEnd := r.Identifier == n.Identifier && r.IsRunningTask && !p.Data.IsSticky()
-			if wasHeld(n, r, seen) && r.Progress == cluster.ReplicaChanging || willLeave || willEnd {
+			if wasHeld(n, r.Name, seen) && r.Progress == cluster.ReplicaChanging || willLeave || willEnd {
 				moving = append(moving, r.Name)
 			}
 		}
@@ -82,7 +82,7 @@ func movingReplicas(
 func awaitedSpares(
 	p *cluster.ProgramView, n *cluster.InstanceView, seen map[process.Namespec]bool,
 ) (names []process.Namespec) {
-	wasHere := slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool { return wasHeld(n, r, seen) })
+	wasHere := slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool { return wasHeld(n, r.Name, seen) })
 	for _, r := range slices.Concat(p.Replicas, p.Surplus) {
 		if r.IsSpare && !r.IsStandIn && (r.Identifier == n.Identifier || wasHere && !p.IsRollingOut) {
 			names = append(names, r.Name)
@@ -91,9 +91,9 @@ func awaitedSpares(
 	return names
 }
 
-// wasHeld reports whether a replica has been on the node n since its drain began.
-func wasHeld(n *cluster.InstanceView, r cluster.ReplicaView, seen map[process.Namespec]bool) bool {
-	return seen[r.Name] || n.Drain != nil && slices.Contains(n.Drain.Held, r.Name.String())
+// wasHeld reports whether a process has been on the node n since its drain began, which may be before the first view.
+func wasHeld(n *cluster.InstanceView, name process.Namespec, seen map[process.Namespec]bool) bool {
+	return seen[name] || n.Drain != nil && slices.Contains(n.Drain.Held, name.String())
 }
 
 // stallTimer limits the time for which the same replicas are awaited. The zero value waits for none.
