@@ -6,7 +6,8 @@ MYPY ?= mypy
 SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
 ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
 TYPED_HARNESS = $(patsubst %,test/blackbox/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts link_figures link_lab link_table network on_call pairs probes recipe_backup recipe_ci recipe_databases recipe_page recipe_wildcard slow_links steady visits waiting) test/nightly/nemesis/run $(wildcard test/nightly/nemesis/*.py)
-SCRIPTS = $(wildcard .ci/* test/blackbox/cases/*.bash test/blackbox/cases/*/*.sh test/nightly/fuzz/run test/nightly/systemd/* test/nightly/windows/run test/nightly/windows/wine test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
+SCRIPTS = $(wildcard .ci/* test/source/check-cases test/blackbox/cases/*.bash test/nightly/fuzz/run test/nightly/systemd/* test/nightly/windows/run test/nightly/windows/wine test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
+CASES = $(wildcard test/blackbox/cases/*/*.sh)
 
 .PHONY: all go scripts workflows format
 
@@ -35,7 +36,8 @@ scripts:
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/stacks/run $(wildcard test/nightly/stacks/*.py)
 	MYPYPATH=test/blackbox/conformance $(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/nightly/peer
 	@echo shellcheck; shellcheck $(SCRIPTS)
-	@echo shfmt; $(SHFMT) --diff $(SCRIPTS)
+	test/source/check-cases
+	@echo shfmt; $(SHFMT) --diff $(SCRIPTS) $(CASES)
 
 workflows:
 	$(ACTIONLINT)
@@ -45,4 +47,4 @@ format:
 	gofmt -w .
 	$(RUFF) check --select I --fix
 	$(RUFF) format
-	@echo shfmt; $(SHFMT) --write $(SCRIPTS)
+	@echo shfmt; $(SHFMT) --write $(SCRIPTS) $(CASES)
