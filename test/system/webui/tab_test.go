@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"sort"
 	"strings"
 	"sync"
@@ -24,17 +25,25 @@ import (
 //go:embed page.js
 var helpers string
 
-const chromium = "/usr/bin/chromium"
+// findChromium returns the path of the browser, or skips the test. It prefers the headless shell, which has the same
+// engine and needs less processor time.
+func findChromium(t *testing.T) string {
+	t.Helper()
+	for _, name := range []string{"chromium-headless-shell", "chromium"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return path
+		}
+	}
+	t.Skip("needs Chromium: sudo apt-get install chromium")
+	return ""
+}
 
 // browser is a running Chromium with a fresh profile.
 type browser struct{ ctx context.Context }
 
 func newBrowser(t *testing.T) *browser {
 	t.Helper()
-	if _, err := os.Stat(chromium); err != nil {
-		t.Skipf("there is no browser: %v; apt-get install chromium", err)
-	}
-	profile := t.TempDir()
+	chromium, profile := findChromium(t), t.TempDir()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU,
 		chromedp.NoFirstRun, chromedp.UserDataDir(profile), chromedp.WSURLReadTimeout(patience), chromedp.WindowSize(1440, 900))
 	for _, name := range []string{"disable-quic", "disable-background-networking", "disable-component-update", "disable-sync", "disable-dev-shm-usage",
