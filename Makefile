@@ -2,7 +2,7 @@
 # Three of them have parts that can run alone, as in "make nightly ONLY=nemesis".
 include test/common.mk
 
-.PHONY: build demo test test-system race lint nightly format pictures dist packages
+.PHONY: build demo test test-system race race-build lint nightly format pictures dist packages
 
 # Writes static binaries to bin/. An older Go cannot read go.mod, and its own message does not help.
 build:
@@ -30,11 +30,14 @@ test-system: build
 RACE = -race -tags netgo,osusergo
 # These tests take minutes under the race detector because of their bulk data. Only make nightly runs them with it.
 BULK_TESTS = ^Test(LongLines|MaxRead)$$
-race: build
-	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -timeout 30m -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
+race: build race-build
+	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
 		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)
-	CGO_ENABLED=1 $(GO) build $(RACE) -o bin/race/ ./supvisors
 	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
+
+# Writes a daemon with the race detector to bin/race/.
+race-build:
+	CGO_ENABLED=1 $(GO) build $(RACE) -o bin/race/ ./supvisors
 
 # Checks Go, Python, shell scripts and workflows without running them.
 lint:
