@@ -35,7 +35,7 @@ race: build race-build
 		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)
 	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
 
-# Writes a daemon with the race detector to bin/race/.
+# Builds the daemon into bin/race/, with the race detector enabled.
 race-build:
 	CGO_ENABLED=1 $(GO) build $(RACE) -o bin/race/ ./supvisors
 

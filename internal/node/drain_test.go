@@ -44,7 +44,7 @@ func TestMoved(t *testing.T) {
 	}
 }
 
-func TestDrainWaitsForProcessThatLeftBeforeTheFirstView(t *testing.T) {
+func TestDrainWaitsForProcessThatHasAlreadyLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const startDuration = 3 * orderTransitTime
 		views, began := make(chan *cluster.View, 2), time.Now()

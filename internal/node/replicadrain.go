@@ -91,7 +91,8 @@ func awaitedSpares(
 	return names
 }
 
-// wasHeld reports whether a process has been on the node n since its drain began, which may be before the first view.
+// wasHeld reports whether a process has been on the node n at any time since the drain began. The list in n.Drain
+// covers the processes that left before the caller began to watch the cluster.
 func wasHeld(n *cluster.InstanceView, name process.Namespec, seen map[process.Namespec]bool) bool {
 	return seen[name] || n.Drain != nil && slices.Contains(n.Drain.Held, name.String())
 }

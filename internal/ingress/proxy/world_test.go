@@ -295,10 +295,12 @@ func (w *world) dial(ctx context.Context, network, address string) (net.Conn, er
 	return new(net.Dialer).DialContext(ctx, network, address)
 }
 
-// A pipeConn is one end of a [net.Pipe], on which a write with a deadline fails at once. Only closing messages, such as
-// the close_notify alert of TLS, have a deadline. A pipe has no buffer, so if both ends sent one, both would wait for their
-// deadlines while package http holds its mutexes. That is a deadlock, because the clock of a bubble does not advance while
-// a goroutine waits for a mutex.
+// A pipeConn wraps one end of a [net.Pipe], so that a write with a deadline fails at once. In these tests, only the writes
+// that shut a connection down have a deadline, such as the close_notify alert of TLS.
+//
+// A net.Pipe is unbuffered. If both ends sent close_notify at the same time, both writes would block until their deadlines
+// while net/http holds its mutexes. The test would deadlock, because the fake clock of [synctest] does not advance while a
+// goroutine waits for a mutex.
 type pipeConn struct{ net.Conn }
 
 func (c pipeConn) SetWriteDeadline(deadline time.Time) error {

@@ -25,8 +25,8 @@ import (
 //go:embed page.js
 var helpers string
 
-// findChromium returns the path of the browser, or skips the test. It prefers the headless shell, which has the same
-// engine and needs less processor time.
+// findChromium returns the path of the browser, or skips the test. The headless shell is preferred, because it has
+// the same engine as the full browser and needs less processor time.
 func findChromium(t *testing.T) string {
 	t.Helper()
 	for _, name := range []string{"chromium-headless-shell", "chromium"} {
@@ -43,7 +43,8 @@ type browser struct{ ctx context.Context }
 
 func newBrowser(t *testing.T) *browser {
 	t.Helper()
-	chromium, profile := findChromium(t), t.TempDir()
+	chromium := findChromium(t)
+	profile := t.TempDir()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU,
 		chromedp.NoFirstRun, chromedp.UserDataDir(profile), chromedp.WSURLReadTimeout(patience), chromedp.WindowSize(1440, 900))
 	for _, name := range []string{"disable-quic", "disable-background-networking", "disable-component-update", "disable-sync", "disable-dev-shm-usage",
