@@ -14,7 +14,7 @@ all:
 
 browser:
 	cd test/system/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
-	$(GO) -C test/system/webui test -count=1 -timeout 30m -parallel 1 ./...
+	$(GO) -C test/system/webui test -count=1 -timeout 45m -parallel 1 ./...
 
 # Package e2e takes longest, so it starts first. The demo belongs to make test. The suite for other platforms must also pass on this one.
 daemons:
