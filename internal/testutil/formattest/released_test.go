@@ -11,7 +11,7 @@ import (
 )
 
 // lastRelease is the commit of the latest release. Its golden files include those of all earlier releases.
-const lastRelease = "51f60cf3"
+const lastRelease = "c0bfcd34"
 
 // repository is the top folder of the checkout.
 const repository = "../../.."
