@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -51,7 +52,7 @@ func (c *Core) setLocalStereotypes(extra []string) {
 	c.self.id.Stereotypes = all
 	c.touchNode(c.self)
 	for _, app := range c.apps {
-		c.touchApplication(app)
+		c.touchProcesses(app)
 	}
 }
 
@@ -93,7 +94,7 @@ func (c *Core) leaveCluster() {
 	c.setInstance(c.self, InstanceStopped)
 }
 
-// setAvailability stores the availability of a node, and notes whether the node has become available for starts
+// setAvailability stores the availability of a node, and retries the missing starts if the node accepts processes
 // again.
 func (c *Core) setAvailability(n *node, s Availability) {
 	before := n.availability
@@ -104,8 +105,10 @@ func (c *Core) setAvailability(n *node, s Availability) {
 	}
 	c.touchNode(n)
 	if s == Serving && before != Serving && n.state == InstanceRunning {
-		c.hasNewCapacity = true
 		c.markDueOn(n)
+		if c.isActingMaster() {
+			c.startApplications()
+		}
 	}
 }
 
@@ -148,7 +151,7 @@ func (c *Core) drainNodes() {
 		return
 	}
 	for _, app := range c.apps {
-		if !app.rules.Managed || c.hasJob(app) {
+		if !app.rules.Managed || app.stopJob != nil || app.startJob.isCommitted() || c.hasJobOnPeer(app) {
 			continue
 		}
 		for _, p := range app.unreplicated() {
@@ -158,16 +161,10 @@ func (c *Core) drainNodes() {
 			if len(from) == 0 || p.frozen != nil {
 				continue
 			}
-			if !p.isManualTask() {
-				c.afterStop = append(c.afterStop, restart{
-					app:      app,
-					proc:     p,
-					cause:    Cause{Kind: ByDrain},
-					strategy: app.rules.StartingStrategy,
-					args:     p.args,
-				})
-			}
 			c.stopProcess(p, from, true, Cause{Kind: ByDrain})
+			if !p.isManualTask() {
+				c.issueAfterStop(newTicket(p, plan.Drain, Cause{Kind: ByDrain}))
+			}
 		}
 	}
 	c.runJobs()
@@ -185,11 +182,10 @@ func (c *Core) isMovable(p *proc) bool {
 	moved := []*proc{p}
 	known := configuredFilter(p)
 	if app.rules.Distribution != rules.AllInstances {
-		j := &job{app: app, distribution: app.rules.Distribution}
-		nodes = c.colocatedNodes(j, c.applicationNodes(app))
+		nodes = c.colocatedNodes(app, c.applicationNodes(app))
 		moved = app.procs
 		known = c.allProcessesFilter(app)
-		if j.distribution == rules.SingleNode {
+		if app.rules.Distribution == rules.SingleNode {
 			known = c.machineFilter(app, nodes)
 		}
 	}
@@ -207,14 +203,4 @@ func (c *Core) isMovable(p *proc) bool {
 		}
 		return load <= MaxLoad && firstRejection(n, []filter{c.runningFilter, known}) == ""
 	})
-}
-
-// useNewCapacity retries the start of incomplete applications after a node has become Serving again. Only the
-// Master calls it.
-func (c *Core) useNewCapacity() {
-	if c.hasNewCapacity && !c.isClusterBusy() {
-		c.hasNewCapacity = false
-		c.startApplications()
-		c.runJobs()
-	}
 }

@@ -95,8 +95,8 @@ func TestDrainWaits(t *testing.T) {
 	l.wantOrders("start_process shop:web on n1") // The pending start still runs, on any node.
 }
 
-// TestServesAgain checks that a process without a node starts once a node becomes available and no job is
-// running.
+// TestServesAgain checks that a process without a node starts once a node becomes available, even while another
+// application is starting.
 func TestServesAgain(t *testing.T) {
 	const text = `<application name="shop"><start_sequence>1</start_sequence><programs>
 		<program name="web"><identifiers>n2</identifiers><start_sequence>1</start_sequence></program></programs></application>`
@@ -111,8 +111,6 @@ func TestServesAgain(t *testing.T) {
 	l.crash("n2", "shop:web")
 	l.ask(StartProcesses{Namespec: "loose"})
 	l.stand("n2", Serving)
-	l.wantOrders()
-	l.process("n1", "loose", process.Starting, process.Running)
 	l.wantOrders("start_process shop:web on n2")
 }
 

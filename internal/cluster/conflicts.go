@@ -32,6 +32,21 @@ func (c *Core) conflicts() (list []*proc) {
 	return list
 }
 
+// hasUnattendedConflict reports whether there is a conflict in an application for which the Master has no job.
+func (c *Core) hasUnattendedConflict() bool {
+	return slices.ContainsFunc(c.conflicts(), func(p *proc) bool { return !c.isAttended(p) })
+}
+
+// isAttended reports whether the local node is stopping, starting or repairing the application of a process.
+func (c *Core) isAttended(p *proc) bool {
+	return p.app.stopJob != nil || p.app.startJob.isCommitted() || c.failures.hasWorkFor(p.app)
+}
+
+// isConciliating reports whether the jobs of the last conciliation are still running.
+func (c *Core) isConciliating() bool { return slices.ContainsFunc(c.conciliated, c.isAttended) }
+
+func (c *Core) hasConciliated() bool { return !c.isConciliating() && len(c.conflicts()) == 0 }
+
 // InConflict reports whether a process of the application is up on more nodes than it should be.
 func (a *ApplicationView) InConflict(p *ProcessView) bool {
 	if p.Duplicates != nil {

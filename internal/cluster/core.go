@@ -121,17 +121,15 @@ type Core struct {
 	sharedModes Modes
 	// observationsDueAt is when the node publishes the Modes that it is holding back, or zero. See sharemodes.go.
 	observationsDueAt time.Time
-	// pendingRound counts the calls of pendingStartNames, which uses it to mark the processes that it has
-	// visited.
-	pendingRound uint64
 
-	starter, stopper sequencer
+	starter starter
+	stopper stopper
 	// onPlaced, if not nil, is called with the outcome of each placement. Only predictions set it.
-	onPlaced func(j *job, cmd *command, n *node, rejected rejections)
-	// afterStop lists the restarts whose start is waiting for their stop job to finish.
-	afterStop []restart
-	// recentStarts lists the starts that have just succeeded, so that resolveDoubleStarts can still check them.
-	recentStarts []*command
+	onPlaced func(t *ticket, rejected rejections)
+	// isPrediction is true for a copy that a prediction uses. Its peers never answer, so they count as agreeing.
+	isPrediction bool
+	// leaseVoters comes from the last LocalVoters event. Views share it, so it is never modified.
+	leaseVoters []string
 	// missedStops lists the stops that lost nodes have not confirmed.
 	missedStops []missedStop
 	failures    failureHandler
@@ -147,10 +145,7 @@ type Core struct {
 	// followDeadline limits how long the Master waits for the other nodes to follow a cluster restart or
 	// shutdown.
 	followDeadline time.Time
-	// hasNewCapacity is true if a node accepts processes again and the Master has not yet retried the missing
-	// starts.
-	hasNewCapacity bool
-	// hasDueProcesses is false if no process is due. See duestarts.go.
+	// hasDueProcesses is false if no process is due. See downtime.go.
 	hasDueProcesses bool
 	// groupStops holds, by group, how long the local node waits for the next call of an update. See groupupdates.go.
 	groupStops map[string]time.Time
@@ -211,7 +206,6 @@ func New(now time.Time, cfg Config) *Core {
 	if c.self == nil {
 		panic(fmt.Sprintf("cluster: the local node %s is missing from the list of nodes", cfg.Self))
 	}
-	c.starter = sequencer{lowFirst: true}
 	c.restoredFrozen = slices.Clone(cfg.Frozen)
 	c.storedFrozen = cfg.Frozen
 	c.self.epoch = cfg.Epoch
@@ -284,7 +278,8 @@ func (c *Core) isIdle() bool {
 	if !c.isTopologyAgreed() || c.hasJobs() {
 		return false
 	}
-	backlog := len(c.lost) + len(c.recentStarts) + len(c.failures.open) + len(c.pending) + len(c.missingRequests)
+	backlog := len(c.lost) + len(c.starter.jobs) + len(c.starter.recent) + len(c.failures.open) + len(c.pending) +
+		len(c.missingRequests)
 	hasPendingWork := backlog > 0 || len(c.sharedModes.Updating) > 0 || !c.observationsDueAt.IsZero()
 	isDraining := func(n *node) bool { return n.availability == Draining }
 	return !hasPendingWork && !slices.ContainsFunc(c.runningNodes(), isDraining)
@@ -301,14 +296,12 @@ func (c *Core) advanceClock(now time.Time) {
 	}
 	c.log(Warn, "the daemon was paused for %s, so the cluster's timeouts are extended", pause.Round(time.Second))
 	c.resumedAt = now
-	later := func(cmd *command) {
-		if !cmd.deadline.IsZero() {
-			cmd.deadline = cmd.deadline.Add(pause)
-		}
-	}
 	c.topologyChangedAt = c.topologyChangedAt.Add(pause)
-	c.starter.eachCurrent(later)
-	c.stopper.eachCurrent(later)
+	c.eachDelivery(func(d *delivery) {
+		if !d.deadline.IsZero() {
+			d.deadline = d.deadline.Add(pause)
+		}
+	})
 	for _, n := range c.nodes {
 		n.handshakeDeadline = n.handshakeDeadline.Add(pause)
 		n.deafDeadline = time.Time{}
@@ -383,6 +376,8 @@ func (c *Core) apply(ev Event) {
 	case LocalRollouts:
 		c.rollingOut = parseScope(ev.Scope)
 		c.participants = ev.Participants
+	case LocalVoters:
+		c.leaseVoters = ev.Nicks
 	case LocalAvailability:
 		c.setLocalAvailability(ev.Availability)
 	case LocalShutdown:
@@ -435,8 +430,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 		}
 		earlier(n.deafDeadline)
 	}
-	c.starter.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
-	c.stopper.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
+	c.eachDelivery(func(d *delivery) { earlier(d.deadline) })
 	earlier(c.nextFailover())
 	earlier(c.observationsDueAt)
 	c.replicas.visitDeadlines(earlier)
@@ -558,6 +552,9 @@ func (c *Core) handleLocalProcess(info ProcessInfo) {
 	sent := info
 	c.share(c.processDelta(&sent))
 	c.handleProcessChange(c.self, &info)
+	if p := c.find(info.Namespec()); p != nil && info.isDown() {
+		p.isStoppingForRestart = false
+	}
 }
 
 func (c *Core) handleLocalLocks(applications []string) {

@@ -39,6 +39,15 @@ func (c *Core) isDesired(p *proc) bool {
 
 func (c *Core) isStoppedByUser(p *proc) bool { return c.intentOf(p) == IntentStop }
 
+// findStopRecord returns the record by which a user has stopped the process or its application.
+func (c *Core) findStopRecord(p *proc) Record {
+	own, app := c.records.byName[p.ns], c.records.byName[p.app.placeholder.ns]
+	if app.Intent == IntentStop && app.Clock > own.Clock {
+		return app
+	}
+	return own
+}
+
 // isStarted reports whether the start sequence of an application should run, apart from records of single processes.
 func (c *Core) isStarted(app *application) bool {
 	intent := c.records.byName[app.placeholder.ns].Intent
@@ -163,10 +172,7 @@ func (p *ProcessInfo) isUserStop() bool {
 // hasPendingStart reports whether any node is about to start the process. A stop of such a process is the first
 // half of a restart.
 func (c *Core) hasPendingStart(p *proc) bool {
-	isRestarted := func(r restart) bool {
-		return r.proc == p || r.proc == nil && r.app == p.app && p.rules.StartSequence > 0
-	}
-	return slices.ContainsFunc(c.afterStop, isRestarted) ||
+	return p.isAboutToRestart() || p.isStoppingForRestart ||
 		slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == p && l.isPendingStart }) ||
 		slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(n.modes.PendingStarts, p.ns) })
 }
@@ -205,6 +211,9 @@ func (c *Core) reviewRecords() {
 	if at := c.records.reviewAt; at.IsZero() || c.now.Before(at) || !c.state().isOperating() || c.isClusterBusy() {
 		return
 	}
+	if slices.ContainsFunc(c.lost, func(l loss) bool { return l.isPendingStop }) {
+		return // The Master is about to continue the stops.
+	}
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			info := p.infos[c.self]
@@ -242,6 +251,10 @@ func (c *Core) inferApplicationRecord(app *application) {
 	}
 	switch {
 	case running == 0 && stopped > 0 && current.Intent != IntentStop:
+		// No user has stopped the finished steps, so they must still run again when their hosts need them.
+		for _, p := range matching(app.procs, func(p *proc) bool { return p.isStep() && c.intentOf(p) == IntentFinished }) {
+			c.publishRecord(Record{Name: p.ns, Intent: IntentFinished, Clock: clock})
+		}
 		c.publishRecord(Record{Name: app.placeholder.ns, Intent: IntentStop, Clock: clock})
 	case running > 0 && sequencedDown == 0 && !c.isStarted(app):
 		c.publishRecord(Record{Name: app.placeholder.ns, Intent: IntentRun, Clock: clock})

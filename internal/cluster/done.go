@@ -15,7 +15,7 @@ type Done struct {
 }
 
 // isDone reports whether a wait_exit program has finished for the cluster. A step that is tied to a host may still have
-// to run again there; see hoststeps.go.
+// to run again there; see package plan.
 func (c *Core) isDone(p *proc) bool {
 	if !p.rules.WaitExit {
 		return false
@@ -63,20 +63,26 @@ func (c *Core) mergeDone() {
 	}
 }
 
-// processesToStart returns the processes that a start of the application must bring up. Completed wait_exit
-// programs run again only for a client's request or for the strategy RESTART_APPLICATION. Processes that a user
-// has stopped start only for a client's request. A restart of the application does not name its scheduled jobs, so
-// those do not run.
-func (c *Core) processesToStart(app *application, cause Cause) []*proc {
-	isRestartByStrategy := cause.Kind == ByFailure && c.failures.restartsWhole(app)
-	startsAll := cause.Kind == ByRequest || isRestartByStrategy
-	return slices.DeleteFunc(app.sequencedProcs(), func(p *proc) bool {
-		if startsAll && p.runsOnSchedule() {
-			return true
-		}
-		if !startsAll && c.isDone(p) {
-			return true
-		}
-		return cause.Kind != ByRequest && c.isStoppedByUser(p)
-	})
+// isStep reports whether the process is a wait_exit program in a start sequence.
+func (p *proc) isStep() bool {
+	return p.rules.WaitExit && p.rules.StartSequence > 0 && p.isManaged() && !p.isJob()
+}
+
+// hasSucceeded reports whether the process has exited as expected. The receiver may be nil.
+func (p *ProcessInfo) hasSucceeded() bool { return p != nil && p.State == process.Exited && p.Expected }
+
+// trackLocalStep maintains Modes.ReplacedSteps. Otherwise a node's own report shows whether a step has succeeded there:
+// the node keeps that report through a network partition and an upgrade in place, and loses it in a restart.
+//
+// The function must be called before a new status of a local process is stored. A nil info means that the process is
+// being removed.
+func (c *Core) trackLocalStep(ns process.Namespec, info *ProcessInfo) {
+	p, replaced := c.find(ns), c.self.modes.ReplacedSteps
+	hasRun := info != nil && !neverStarted(info)
+	switch {
+	case hasRun && slices.Contains(replaced, ns):
+		c.self.modes.ReplacedSteps = without(slices.Clone(replaced), ns)
+	case !hasRun && p != nil && p.isStep() && p.infos[c.self].hasSucceeded():
+		c.self.modes.ReplacedSteps = appendNew(slices.Clip(replaced), ns)
+	}
 }

@@ -16,11 +16,11 @@ import (
 // doubleStartWindow is how long a finished start is still checked for a concurrent start by another node.
 const doubleStartWindow = time.Second
 
-// watchForDoubleStart keeps a successful start in recentStarts for doubleStartWindow.
-func (c *Core) watchForDoubleStart(cmd *command) {
+// watchForDoubleStart keeps a successful start in starter.recent for doubleStartWindow.
+func (c *Core) watchForDoubleStart(t *ticket) {
 	if c.cfg.Conciliation == rules.ConciliationUser {
-		cmd.deadline = c.now.Add(doubleStartWindow)
-		c.recentStarts = append(c.recentStarts, cmd)
+		t.deadline = c.now.Add(doubleStartWindow)
+		c.starter.recent = append(c.starter.recent, t)
 	}
 }
 
@@ -29,36 +29,34 @@ func (c *Core) resolveDoubleStarts() {
 	if c.cfg.Conciliation != rules.ConciliationUser {
 		return
 	}
-	c.recentStarts = slices.DeleteFunc(c.recentStarts, func(cmd *command) bool {
-		return c.now.After(cmd.deadline) || c.resolveDoubleStart(cmd)
+	c.starter.recent = slices.DeleteFunc(c.starter.recent, func(t *ticket) bool {
+		return c.now.After(t.deadline) || c.resolveDoubleStart(t)
 	})
-	for _, j := range c.starter.current {
-		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.hasStarted }) {
-			if c.resolveDoubleStart(cmd) {
-				c.updateStart(j, cmd) // The job continues with the copy that stays.
-			}
+	for _, t := range c.starter.find(func(t *ticket) bool { return t.hasStarted && len(t.proc.running) > 1 }) {
+		if c.resolveDoubleStart(t) {
+			c.updateStart(t) // The ticket continues with the copy that stays.
 		}
 	}
 }
 
-// resolveDoubleStart stops the copy that cmd started if the process is also up on a node with a smaller
+// resolveDoubleStart stops the copy that t started if the process is also up on a node with a smaller
 // identifier, and reports whether it did. All nodes apply this rule, so they agree on the copy that stays.
-func (c *Core) resolveDoubleStart(cmd *command) bool {
-	if !cmd.isOrderedHere || len(cmd.proc.running) < 2 {
+func (c *Core) resolveDoubleStart(t *ticket) bool {
+	if !t.isOrderedHere || len(t.proc.running) < 2 {
 		return false
 	}
-	up := cmd.proc.upNodes()
-	if len(up) < 2 || !cmd.proc.isInConflict() || !slices.Contains(up, cmd.node) {
+	up := t.proc.upNodes()
+	if len(up) < 2 || !t.proc.isInConflict() || !slices.Contains(up, t.node) {
 		return false
 	}
 	stays := slices.MinFunc(up, byIdentifier)
-	if stays == cmd.node {
+	if stays == t.node {
 		return false
 	}
-	c.log(Warn, "process %s was started on %s and %s at the same time: it stays on %[2]s", cmd.proc.ns, stays, cmd.node)
-	c.stopProcess(cmd.proc, []*node{cmd.node}, true, Cause{Kind: ByConflict})
-	cmd.node = stays
-	cmd.isOrderedHere = false
+	c.log(Warn, "process %s was started on %s and %s at the same time: it stays on %[2]s", t.proc.ns, stays, t.node)
+	c.stopProcess(t.proc, []*node{t.node}, true, Cause{Kind: ByConflict})
+	t.node = stays
+	t.isOrderedHere = false
 	return true
 }
 

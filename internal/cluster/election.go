@@ -43,6 +43,9 @@ func (c *Core) setMaster(identifier string) {
 	if m.Master == identifier {
 		return
 	}
+	if c.isMaster() {
+		c.handOverJobs(false)
+	}
 	m.Master = identifier
 	if n := c.masterNode(); n != nil {
 		c.log(Warn, "Master is %s", n)

@@ -115,6 +115,9 @@ type LocalRollouts struct {
 	Participants map[string][]string
 }
 
+// LocalVoters lists the nicks of the nodes whose majority grants leases.
+type LocalVoters struct{ Nicks []string }
+
 // LocalRemoved reports that a process was removed from the local configuration.
 type LocalRemoved struct{ Namespec process.Namespec }
 
@@ -169,6 +172,7 @@ func (LocalRevoked) event()       {}
 func (LocalRefused) event()       {}
 func (LocalDistrust) event()      {}
 func (LocalRollouts) event()      {}
+func (LocalVoters) event()        {}
 func (ClientRequest) event()      {}
 func (Cancel) event()             {}
 func (OrderFailed) event()        {}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
@@ -114,7 +115,7 @@ func (c *Core) failOver() {
 		return len(p.failover.failedOn) == 0 || c.find(p.ns) != p
 	})
 	for _, p := range c.failingOver {
-		if !c.needsFailover(p) || !c.canPlan(p.app) {
+		if !c.needsFailover(p) || c.isBeingStarted(p) || c.isBeingRepaired(p.app) {
 			continue
 		}
 		f := &p.failover
@@ -132,31 +133,29 @@ func (c *Core) failOver() {
 	}
 }
 
-// planFailover plans the start of a process whose application has no job, on a node that is not excluded.
+// planFailover issues the ticket for a process, which must start on a node that is not excluded.
 func (c *Core) planFailover(p *proc, isExcluded func(*node) bool) {
 	p.failover.isDue = false
 	p.failover.since = c.now
-	strategy := p.app.rules.StartingStrategy
-	cmd := &command{proc: p, cause: Cause{Kind: ByFailure}, strategy: strategy, args: p.args, ignoreExit: true}
+	t := newTicket(p, plan.Failover, Cause{Kind: ByFailure})
+	t.ignoresExit = true
 	for _, n := range matching(c.failoverNodes(p), isExcluded) {
-		cmd.failedOn.add(n, p.infos[n].failureReason())
+		t.failedOn.add(n, p.infos[n].failureReason())
 	}
-	planned := map[int][]*command{p.rules.StartSequence: {cmd}}
-	c.starter.plan(p.app.rules.StartSequence, &job{app: p.app, strategy: strategy, planned: planned, isUrgent: true})
-	c.runJobs()
+	c.issue(t)
 }
 
 // hasTriedTakeoverCheck reports whether a start has failed the takeover_check on one of its nodes.
-func (cmd *command) hasTriedTakeoverCheck() bool {
-	return slices.ContainsFunc(cmd.failedOn, func(r rejection) bool {
-		return cmd.proc.infos[r.node].hasFailedTakeoverCheck()
+func (t *ticket) hasTriedTakeoverCheck() bool {
+	return slices.ContainsFunc(t.failedOn, func(r rejection) bool {
+		return t.proc.infos[r.node].hasFailedTakeoverCheck()
 	})
 }
 
 // untriedFilter rejects the nodes on which any start of the job has already failed.
-func (j *job) untriedFilter(n *node) string {
-	for cmd := range j.commands() {
-		if reason := triedFilter(cmd)(n); reason != "" {
+func (j *startJob) untriedFilter(n *node) string {
+	for _, t := range j.tickets {
+		if reason := triedFilter(t)(n); reason != "" {
 			return reason
 		}
 	}

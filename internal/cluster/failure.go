@@ -5,11 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
-// failureHandler queues the reactions to running failures until the affected application has no other job. If
+// failureHandler queues the reactions to running failures until the affected application is ready for them. If
 // several strategies apply to one application, the strongest wins: stopping the application, then restarting
 // the application, then restarting a single process.
 type failureHandler struct {
@@ -32,6 +33,12 @@ func (h *failureHandler) restartsWhole(app *application) bool {
 	return slices.ContainsFunc(h.open, func(p *proc) bool {
 		return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
 	})
+}
+
+// covers reports whether a queued strategy stops the process, or starts it with its whole application.
+func (h *failureHandler) covers(p *proc) bool {
+	isRestarted := slices.Contains(h.restart, p.app) && h.restartsWhole(p.app) && p.rules.StartSequence > 0
+	return isRestarted || slices.Contains(h.stop, p.app)
 }
 
 func (h *failureHandler) addStop(app *application) {
@@ -96,7 +103,7 @@ func (c *Core) lostNames() (names []process.Namespec) {
 	return distinct(names)
 }
 
-// loss is a process that is down and that no Master has handled yet. Every node keeps these entries, because
+// loss is a failure, a start or a stop that no Master has handled yet. Every node keeps these entries, because
 // any node may become the next Master.
 type loss struct {
 	proc *proc
@@ -107,6 +114,10 @@ type loss struct {
 	hasFailed bool
 	// isPendingStart is true if some node was about to start the process.
 	isPendingStart bool
+	// ticket has the details of the pending start. It is nil if only the name is known.
+	ticket *SharedTicket
+	// isPendingStop is true if some node was about to stop the process for a user.
+	isPendingStop bool
 	// obsoleteAfter is the highest ProcessInfo.Change that the process can reach without being started again.
 	obsoleteAfter uint64
 }
@@ -135,6 +146,8 @@ func (c *Core) storeLoss(l loss) {
 	if i := slices.IndexFunc(c.lost, func(old loss) bool { return old.proc == l.proc }); i >= 0 {
 		l.hasFailed = l.hasFailed || c.lost[i].hasFailed
 		l.isPendingStart = l.isPendingStart || c.lost[i].isPendingStart
+		l.isPendingStop = l.isPendingStop || c.lost[i].isPendingStop
+		l.ticket = cmp.Or(l.ticket, c.lost[i].ticket)
 		c.lost[i] = l
 		return
 	}
@@ -143,6 +156,11 @@ func (c *Core) storeLoss(l loss) {
 
 func (c *Core) clearLoss(p *proc) {
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p })
+}
+
+// clearFailure is like clearLoss, but keeps a pending stop.
+func (c *Core) clearFailure(p *proc) {
+	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p && !l.isPendingStop })
 }
 
 // clearObsoleteLoss drops the loss entry of a process that has been started on any node since the loss, even if
@@ -156,60 +174,74 @@ func (c *Core) clearObsoleteLoss(p *proc) {
 // lost or pending.
 func (c *Core) dropHandledLosses() {
 	m := c.masterNode()
-	if len(c.lost) == 0 || m.modes.State != Operation || !c.isStable() || !m.seesRunning(c.self) {
+	if len(c.lost) == 0 || effectiveState(&m.modes, &m.modes) != Operation || m.modes.State == Election ||
+		!c.isStable() || !m.seesRunning(c.self) {
 		return
 	}
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {
 		return m.tickAt.Sub(l.at) >= tickPeriod && !slices.Contains(m.modes.Lost, l.proc.ns) &&
-			!slices.Contains(m.modes.PendingStarts, l.proc.ns)
+			!slices.Contains(m.modes.PendingStarts, l.proc.ns) && !slices.Contains(m.modes.PendingStops, l.proc.ns)
 	})
 }
 
-// takeOverLost runs when the local node becomes Master. Each running node publishes the processes that it knows
-// to be lost, and the starts that are still pending. takeOverLost adds both to the local node's own lists.
-func (c *Core) takeOverLost() {
-	for _, n := range c.runningNodes() {
-		for _, ns := range n.modes.Lost {
-			// A forced state shows that a Master has already tried the repair. Its peers list the loss a little longer.
-			if p := c.find(ns); p != nil && p.forced == nil {
-				c.recordLoss(p)
-			}
-		}
-		for _, ns := range n.modes.PendingStarts {
-			c.recordPendingStart(ns)
-		}
-	}
-	c.leaveStartsToJobs()
-}
-
-// repairLosses passes the recorded losses to the failure handler. Only the Master calls it.
+// repairLosses passes the recorded failures to the failure handler, and continues the sequences of lost nodes. Only the
+// Master calls it.
 func (c *Core) repairLosses() {
 	if c.isLastToShutDown() {
 		return
 	}
-	lost := c.lost
-	c.lost = nil
+	lost := matching(c.lost, c.isReadyForRepair)
+	c.lost = slices.DeleteFunc(c.lost, c.isReadyForRepair)
 	for _, l := range lost {
-		p := l.proc
-		if p.frozen != nil || c.waitsForNode(p) || c.isLeftToPeer(l) {
-			c.lost = append(c.lost, l)
-			continue
-		}
-		if len(p.upNodes()) > 0 || p == p.app.placeholder {
-			continue // The process is up again, or DISTRIBUTION is responsible for starting it.
-		}
-		if l.hasFailed {
+		if p := l.proc; l.hasFailed && len(p.upNodes()) == 0 {
 			if c.endOnFailure(p) {
 				return
 			}
 			c.log(Info, "process %s failed: %s", p.ns, p.rules.RunningFailure)
 			c.failures.add(p)
 		}
-		if l.isPendingStart {
-			c.failures.addProcess(p)
+	}
+	c.continueInheritedWork(lost)
+	c.runJobs()
+}
+
+func (c *Core) isReadyForRepair(l loss) bool {
+	return l.proc.frozen == nil && !c.waitsForNode(l.proc) && !c.isLeftToPeer(l)
+}
+
+// continueSequences lets a new Master continue the sequences of clients before it starts anything by itself. The failure
+// strategies follow later.
+func (c *Core) continueSequences() {
+	isSequence := func(l loss) bool {
+		return (l.ticket != nil || l.isPendingStop) && !c.awaitsStrategy(l.proc.app) && c.isReadyForRepair(l)
+	}
+	inherited := matching(c.lost, isSequence)
+	c.continueInheritedWork(inherited)
+	for _, l := range inherited {
+		c.clearLoss(l.proc)
+		if l.hasFailed && l.proc.ticket == nil {
+			c.recordLoss(l.proc)
 		}
 	}
-	c.runJobs()
+}
+
+// awaitsStrategy reports whether the Master has yet to stop or restart an application because of a failed process.
+func (c *Core) awaitsStrategy(app *application) bool {
+	return slices.Contains(c.listAwaitingStrategy(), app.name)
+}
+
+// listAwaitingStrategy returns the names of the applications for which awaitsStrategy is true.
+func (c *Core) listAwaitingStrategy() (names []string) {
+	for _, l := range c.lost {
+		p := l.proc
+		if l.hasFailed && p.rules.RunningFailure.WholeApplication() && p.frozen == nil && len(p.upNodes()) == 0 {
+			names = appendNew(names, p.app.name)
+		}
+	}
+	for _, app := range slices.Concat(c.failures.stop, matching(c.failures.restart, c.failures.restartsWhole)) {
+		names = appendNew(names, app.name)
+	}
+	return names
 }
 
 // endOnFailure restarts or shuts down the whole cluster if the running failure strategy of p is RESTART or
@@ -267,43 +299,40 @@ func (c *Core) setStandaloneAutorestart(isStandalone bool) {
 	}
 }
 
-// triggerFailures creates jobs for the queued failure reactions, except for applications that still have a job.
+// triggerFailures creates jobs for the queued failure reactions. All wait until their application has no stop job. Those
+// that stop the application also wait for the end of its start sequence.
 func (c *Core) triggerFailures() {
-	idle := func(app *application) bool { return c.starter.jobOf(app) == nil && c.stopper.jobOf(app) == nil }
-	h := &c.failures
-	h.stop = slices.DeleteFunc(h.stop, func(app *application) bool {
-		if idle(app) {
-			c.stopApplication(app, true, Cause{Kind: ByFailure})
-			return true
-		}
-		return false
-	})
-	h.restart = slices.DeleteFunc(h.restart, func(app *application) bool {
-		switch {
-		case !idle(app):
-			return false
-		case h.restartsWhole(app):
-			c.restartApplication(app, app.rules.StartingStrategy, Cause{Kind: ByFailure})
-		default:
+	isIdle := func(app *application) bool { return app.stopJob == nil && !app.startJob.isCommitted() }
+	cause, h := Cause{Kind: ByFailure}, &c.failures
+	for _, app := range matching(h.stop, isIdle) {
+		h.stop = without(h.stop, app)
+		c.stopApplication(app, true, cause)
+	}
+	for _, app := range slices.Clone(h.restart) {
+		switch isWhole := h.restartsWhole(app); {
+		case isWhole && isIdle(app):
+			c.restartApplication(app, app.rules.StartingStrategy, cause)
+		case !isWhole && app.stopJob == nil:
 			// RESTART_PROCESS was promoted to an application restart only so that the processes start in sequence.
 			// Processes that have started since then keep running.
-			c.planStart(app, app.rules.StartingStrategy, Cause{Kind: ByFailure})
+			for _, p := range app.sequencedProcs() {
+				c.issue(newTicket(p, plan.Rebuild, cause))
+			}
+		default:
+			continue
 		}
-		return true
-	})
-	var ready []*proc
-	h.processes = slices.DeleteFunc(h.processes, func(p *proc) bool {
-		// Skip a process that another job of its application has started in the meantime.
-		if idle(p.app) && len(p.upNodes()) == 0 {
-			ready = append(ready, p)
-		}
-		return idle(p.app)
-	})
-	// Plan the restarts only after the selection, so that all processes of one application share one job.
-	for _, p := range ready {
-		c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Kind: ByFailure})
+		h.restart = without(h.restart, app)
 	}
-	h.open = slices.DeleteFunc(h.open, func(p *proc) bool { return idle(p.app) && !h.hasWorkFor(p.app) })
+	for _, p := range matching(h.processes, func(p *proc) bool { return p.app.stopJob == nil }) {
+		h.processes = without(h.processes, p)
+		// Skip a process that another job has started in the meantime.
+		if len(p.upNodes()) == 0 {
+			c.issueAfterStop(newTicket(p, plan.Failover, cause))
+		}
+	}
+	h.open = slices.DeleteFunc(h.open, func(p *proc) bool {
+		return p.ticket == nil && p.app.stopJob == nil && !h.hasWorkFor(p.app)
+	})
 }
 
 func appendNew[T comparable](list []T, v T) []T {
@@ -352,7 +381,8 @@ func (c *Core) conciliate(strategy rules.ConciliationStrategy) {
 		case rules.ConciliationStop:
 			c.stopProcess(p, nil, true, Cause{Kind: ByConflict})
 		case rules.ConciliationRestart:
-			c.restartProcess(p, p.app.rules.StartingStrategy, p.args, true, Cause{Kind: ByConflict})
+			c.stopProcess(p, nil, true, Cause{Kind: ByConflict})
+			c.issueAfterStop(newTicket(p, plan.Failover, Cause{Kind: ByConflict}))
 		case rules.ConciliationRunningFailure:
 			c.stopProcess(p, nil, true, Cause{Kind: ByConflict})
 			c.failures.add(p)

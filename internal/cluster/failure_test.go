@@ -320,7 +320,11 @@ func TestMasterTakesOverPendingStarts(t *testing.T) {
 		t.Errorf("tells of %q in the election", got)
 	}
 	l.peerModes("n2", l.modes(Election, "n1"))
-	l.wantOrders("start_process shop:web on n1") // The other process is still running.
+	l.wantOrders("stop_process shop:db on n2") // The restart continues in its order.
+	l.process("n2", "shop:db", process.Stopping, process.Stopped)
+	l.wantOrders("start_process shop:db on n1")
+	l.process("n1", "shop:db", process.Starting, process.Running)
+	l.wantOrders("start_process shop:web on n1")
 	l.process("n1", "shop:web", process.Starting)
 	if got := pendingStarts(l); got != nil {
 		t.Errorf("still tells of %q", got)
@@ -336,7 +340,7 @@ func TestMasterTakesOverPendingStarts(t *testing.T) {
 	l.wantOrders("start_process shop:db on n1")
 }
 
-// TestDoneIsDone checks that a completed wait_exit program runs again only for a client or for
+// TestDoneIsDone checks that a step runs again on the node where it has succeeded only for a client or for
 // RESTART_APPLICATION.
 func TestDoneIsDone(t *testing.T) {
 	const text = `<application name="shop"><start_sequence>1</start_sequence><programs>
@@ -349,6 +353,8 @@ func TestDoneIsDone(t *testing.T) {
 		r.Modes.Done = []Done{{process.ParseNamespec("shop:load"), 4}}
 		l.step(PeerJoined{Identity: Identity{Identifier: "n3", Nick: "n3"}})
 		l.step(PeerReport{Report: r})
+		l.wantOrders("start_process shop:load on n1") // The restart of n1 has left nothing of the application.
+		l.process("n1", "shop:load", process.Starting, process.Running, process.Exited)
 		l.wantOrders("start_process shop:db on n1")
 		l.process("n1", "shop:db", process.Starting, process.Running, process.Stopping, process.Stopped)
 		l.process("n3", "shop:db", process.Starting, process.Running)
@@ -357,6 +363,7 @@ func TestDoneIsDone(t *testing.T) {
 	}
 	for strategy, want := range map[string]string{"RESTART_PROCESS": "db", "RESTART_APPLICATION": "load"} {
 		l := startGroup(strategy)
+		l.peerModes("n2", l.modes(Operation, "n1").with("n3", InstanceStopped))
 		l.step(PeerLeft{Identifier: "n3"})
 		l.wantOrders("start_process shop:" + want + " on n1")
 	}

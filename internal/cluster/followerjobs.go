@@ -6,9 +6,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Each node runs the jobs of its own clients. A follower needs no Master for them, so they continue through an
-// election, and the distribution leaves their applications alone. The Master drops its own jobs in an
-// election. The Master admits no node while it has jobs, so it drops jobs only if another node disputes its role.
+// Each node runs the jobs of its own clients, and the Master also runs the automatic ones. Jobs continue through an
+// election. A Master that loses its role leaves the automatic ones to its successor; see handOverJobs.
 
 func (n *node) hasLastingJobs() bool { return n.modes.Protocol >= LastingJobsProtocol }
 
@@ -16,9 +15,14 @@ func (n *node) hasLastingJobs() bool { return n.modes.Protocol >= LastingJobsPro
 // Master may take over their starts: either the local node was suspended and may have counted as lost, or a node of an
 // earlier release may be elected.
 func (c *Core) keepsJobsInElection() bool {
-	wasSuspended := c.now.Sub(c.resumedAt) < orderMargin
-	hasEarlierRelease := slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return !n.hasLastingJobs() })
-	return !c.isMaster() && !wasSuspended && !hasEarlierRelease
+	if wasSuspended := c.now.Sub(c.resumedAt) < orderMargin; wasSuspended {
+		return false
+	}
+	protocol := LastingJobsProtocol
+	if c.isMaster() {
+		protocol = TicketsProtocol
+	}
+	return !slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.modes.Protocol < protocol })
 }
 
 // runsJobFor reports whether the node has published a job for the application that an election does not end.
@@ -45,22 +49,14 @@ func (n *node) plansStartOf(p *proc) bool {
 	return n.runsJobFor(p.app) && slices.Contains(n.modes.PendingStarts, p.ns)
 }
 
-// leaveStartsToJobs makes a new Master forget the pending starts of jobs that are still running. If the node of such a
-// job is lost later, its starts are recorded again.
-func (c *Core) leaveStartsToJobs() {
-	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {
-		return !l.hasFailed && slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.plansStartOf(l.proc) })
-	})
-}
-
 // mayBeFromEarlierTerm reports whether a new election term may have begun while an order was on its way.
 func (c *Core) mayBeFromEarlierTerm(o Order) bool {
 	return c.state() == Election || o.Term < c.currentTerm()
 }
 
-// awaitsNewTerm reports whether the refused order of a queued command would still be sent with the same term.
-func (c *Core) awaitsNewTerm(cmd *command) bool {
-	return c.state() == Election && c.currentTerm() < cmd.minTerm
+// awaitsNewTerm reports whether the refused and queued order would still be sent with the same term.
+func (c *Core) awaitsNewTerm(d *delivery) bool {
+	return c.state() == Election && c.currentTerm() < d.minTerm
 }
 
 // stopLateStart handles a process that the Master started before learning that a user had stopped the application. It
@@ -71,13 +67,12 @@ func (c *Core) stopLateStart(p *proc, n *node) {
 	if !isAutomaticStart || !c.isStoppedByUser(p) {
 		return
 	}
-	j := c.stopper.jobOf(p.app)
-	if j == nil {
+	if p.app.stopJob == nil {
 		return
 	}
-	for cmd := range j.commands() {
-		if cmd.cause.isUser() {
-			c.stopProcess(p, []*node{n}, false, cmd.cause)
+	for s := range p.app.stopJob.stops() {
+		if s.cause.isUser() {
+			c.stopProcess(p, []*node{n}, false, s.cause)
 			return
 		}
 	}

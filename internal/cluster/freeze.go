@@ -39,7 +39,9 @@ func (c *Core) freezeProcessesOf(n *node) {
 			if f, mayRun := c.frozenBy(p, n); mayRun && c.isStillFrozen(f) {
 				f.Since = c.wallNow()
 				c.self.modes.Frozen = append(slices.Clip(c.self.modes.Frozen), f)
-				p.hasJobFromBeforeLoss = c.hasJob(app)
+				if p.ticket != nil {
+					p.ticket.OverridesFreeze = false // The user did not know of this loss.
+				}
 			}
 		}
 	}
@@ -115,7 +117,6 @@ func (c *Core) reviewFrozen() {
 		if p.frozen == nil || f.Ran && !p.frozen.Ran {
 			p.frozen = &f
 		}
-		p.hasJobFromBeforeLoss = p.hasJobFromBeforeLoss && c.hasJob(p.app)
 	}
 	c.frozen = all
 	c.self.modes.Frozen = slices.DeleteFunc(slices.Clone(all), c.namesUnknownNode)
@@ -123,22 +124,15 @@ func (c *Core) reviewFrozen() {
 
 func (c *Core) namesUnknownNode(f Frozen) bool { return c.byID[f.Node] == nil }
 
-// isBlockedByFreeze reports whether a start must be skipped because its process is frozen. A user's request
-// overrides the freeze, unless the request was made before the node was lost.
-func (cmd *command) isBlockedByFreeze() bool {
-	return cmd.proc.frozen != nil && (cmd.cause.Kind != ByRequest || cmd.proc.hasJobFromBeforeLoss)
-}
-
 // postponeFrozenStart keeps the start of a frozen process pending until the lost node returns. If the process
 // is required, the rest of the start sequence is dropped, but the application is not stopped.
-func (c *Core) postponeFrozenStart(j *job, p *proc) {
+func (c *Core) postponeFrozenStart(t *ticket) {
+	p := t.proc
 	if p.frozen.Ran {
 		c.log(Warn, "process %s is %s", p.ns, p.frozen.reason())
 	} else {
 		c.forceState(p, process.Fatal, p.frozen.reason())
 	}
 	c.recordPendingStart(p.ns)
-	if p.holdsUpSequence() {
-		j.planned = map[int][]*command{}
-	}
+	c.haltSequenceAt(t)
 }

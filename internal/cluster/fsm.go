@@ -43,6 +43,7 @@ func (c *Core) runStateMachine() {
 func (c *Core) enterState(to State) {
 	from := c.state()
 	c.self.modes.State = to
+	c.self.modes.HasOperated = to == Operation || c.self.modes.HasOperated && to.isWorking()
 	c.log(Warn, "Supvisors is in state %s", to)
 	switch to {
 	case Off:
@@ -60,6 +61,7 @@ func (c *Core) enterState(to State) {
 			c.settings.reviewLineage()
 			c.takeOverLost()
 			c.mergeDone()
+			c.continueSequences()
 			c.startApplications()
 		}
 	case Conciliation:
@@ -268,21 +270,18 @@ func (c *Core) nextWorking(gone []*node) State {
 	if c.isMasterAgreed() || c.keepsJobsInElection() {
 		c.loseJobs(gone)
 	}
-	if c.hasJoiningNodes() && !c.isClusterBusy() {
-		switch c.state() {
-		case Conciliation:
+	if c.hasJoiningNodes() && c.mayAdmitNodes() {
+		if c.state() == Conciliation {
 			return Operation // There is no direct transition from CONCILIATION to ELECTION.
-		case Operation:
-			c.admitCheckedNodes()
-			c.log(Info, "new nodes have joined, so a Master is elected again")
-			return Election
 		}
+		c.admitCheckedNodes()
+		c.log(Info, "new nodes have joined, so a Master is elected again")
+		return Election
 	}
 	if !c.isMasterAgreed() {
 		return Election
 	}
 	if !c.isMaster() {
-		c.hasNewCapacity = false
 		return c.followMaster()
 	}
 	// Compare terms only with the followers of this Master. Otherwise two Masters that meet after a partition
@@ -292,38 +291,51 @@ func (c *Core) nextWorking(gone []*node) State {
 		c.startNewTerm() // A follower with a higher term would reject every order.
 	}
 	c.repairLosses()
-	switch c.state() {
-	case Restarting, ShuttingDown:
-		return c.state()
-	case Distribution:
-		if c.starter.isBusy() {
-			return Distribution
-		}
+	switch state := c.state(); {
+	case state.isClosing():
+		return state
+	case state == Distribution && !c.isDistributing(), state == Conciliation && c.hasConciliated():
 		return Operation
-	case Operation:
-		if !c.hasJobs() && len(c.conflicts()) > 0 {
-			return Conciliation
-		}
-		c.drainNodes()
-		c.useNewCapacity()
-		c.failOver()
-		c.resumeDeferred()
-		c.startDueProcesses()
-		return Operation
-	default:
-		if c.hasJobs() {
-			return Conciliation
-		}
-		if len(c.conflicts()) == 0 {
-			return Operation
-		}
-		c.conciliateAgain()
-		c.drainNodes() // Draining must not wait, because a conflict may last until a user resolves it.
-		c.failOver()
-		c.resumeDeferred()
-		c.startDueProcesses()
+	case state == Operation && c.hasUnattendedConflict():
 		return Conciliation
+	case state == Conciliation && !c.isConciliating():
+		c.conciliateAgain()
 	}
+	// No state holds these up, because a sequence or a conflict may last until a user acts.
+	c.drainNodes()
+	c.failOver()
+	c.resumeDeferred()
+	c.issueDueTickets()
+	c.runJobs()
+	return c.state()
+}
+
+// isDistributing reports whether the state DISTRIBUTION has to last, because the Master is starting processes by itself.
+// Only the first distribution of a cluster delays a conciliation.
+func (c *Core) isDistributing() bool {
+	isOwnStart := func(t *ticket) bool { return t.isStarting() && !t.cause.Kind.isFromClient() }
+	return c.starter.has(isOwnStart) && !(c.self.modes.HasOperated && c.hasUnattendedConflict())
+}
+
+// mayAdmitNodes reports whether the election that admits a node would end no sequence. It would if a node of an earlier
+// release took part, because such a node does not expect the jobs of the Master to continue.
+func (c *Core) mayAdmitNodes() bool {
+	return c.allNodesSpeak(TicketsProtocol) || c.state() != Distribution && !c.isClusterBusy()
+}
+
+// allNodesSpeak reports whether all connected nodes have at least the given protocol number.
+func (c *Core) allNodesSpeak(protocol int) bool {
+	return !slices.ContainsFunc(c.nodes, func(n *node) bool {
+		return (n.state == InstanceRunning || n.state == InstanceChecked) && n.modes.Protocol < protocol
+	})
+}
+
+// effectiveState is like View.EffectiveState.
+func (c *Core) effectiveState() State {
+	if master := c.masterNode(); master != nil {
+		return effectiveState(&c.self.modes, &master.modes)
+	}
+	return c.state()
 }
 
 func (c *Core) followMaster() State {
@@ -343,8 +355,7 @@ func (c *Core) followsClosing(master State) bool {
 	return (master == Restarting || master == ShuttingDown) && !c.distrustsPeers
 }
 
-// isClusterBusy reports whether any running node has jobs. New nodes are not admitted then, so that sequences
-// in progress are not interrupted.
+// isClusterBusy reports whether any running node has jobs.
 func (c *Core) isClusterBusy() bool {
 	if c.hasJobs() {
 		return true

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -200,7 +201,9 @@ func TestStartGroup(t *testing.T) {
 	l := operation(t, text, nil, names...)
 	l.process("n3", "shop:up", process.Starting)
 	l.process("n2", "shop:down", process.Starting, process.Running, process.Stopping)
-	l.c.planStart(l.app("shop"), rules.Config, Cause{Kind: ByRequest})
+	for _, start := range l.c.newWholeTickets(l.app("shop"), rules.Config, Cause{Kind: ByRequest}) {
+		l.c.issue(start)
+	}
 	l.step(Timer{})
 	l.wantOrders()
 	if p := l.proc("shop:lost"); p.displayState() != process.Fatal || p.forced.Reason != "No resource available" {
@@ -333,7 +336,7 @@ func TestRemovedInSequence(t *testing.T) {
 	l.delta("n2", Delta{Removed: &ns})
 	l.delta("n3", Delta{Removed: &ns})
 	l.step(LocalRemoved{Namespec: ns})
-	if l.answer(l.asked) == "pending" || l.c.hasJobs() || len(l.c.afterStop) != 0 {
+	if l.answer(l.asked) == "pending" || l.c.hasJobs() || len(l.c.starter.jobs) != 0 {
 		t.Errorf("something is left of it: %v", l.effects)
 	}
 }
@@ -392,29 +395,22 @@ func TestStartedElsewhere(t *testing.T) {
 	l.wantOrders("start_process shop:web on n1")
 }
 
-// TestPlans checks that a new job replaces a planned job of the same application, and that commands are not
-// duplicated.
+// TestPlans checks that a process has one ticket, which is the strongest, and one stop for each node.
 func TestPlans(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db", "shop:web")
-	s := sequencer{lowFirst: true}
-	app := l.app("shop")
-	first, second := &job{app: app, planned: map[int][]*command{}}, &job{app: app, planned: map[int][]*command{}}
-	s.plan(3, first)
-	s.plan(1, second)
-	if got := slices.Collect(s.jobs()); len(got) != 1 || got[0] != second || !s.isBusy() {
-		t.Errorf("%d jobs", len(got))
-	}
 	db := l.proc("shop:db")
-	second.add(1, &command{proc: db})
-	second.add(2, &command{proc: db})
-	second.add(2, &command{proc: db, node: l.c.self})
-	second.add(2, &command{proc: db, node: l.c.self})
-	if got := len(slices.Collect(second.commands())); got != 2 {
-		t.Errorf("%d commands", got)
+	for _, kind := range []plan.Kind{plan.Returned, plan.Failover, plan.Sequence} {
+		l.c.issue(newTicket(db, kind, Cause{Kind: ByFailure}))
 	}
-	isUrgent := func(j *job) bool { return j.isUrgent }
-	if len(s.pop(isUrgent)) != 1 || s.pop(isUrgent) != nil || s.current[0] != second {
-		t.Error("pop")
+	if tickets := slices.Collect(l.c.starter.tickets()); len(tickets) != 1 || tickets[0].Kind != plan.Failover {
+		t.Errorf("got the tickets %+v, want one of the kind Failover", tickets)
+	}
+	l.process("n1", "shop:web", process.Starting, process.Running)
+	l.process("n2", "shop:web", process.Starting, process.Running)
+	l.c.stopProcess(l.proc("shop:web"), []*node{l.c.self}, false, Cause{Kind: ByFailure})
+	l.c.stopApplication(l.app("shop"), false, Cause{Kind: ByFailure})
+	if got := l.c.stopper.size(); got != 2 {
+		t.Errorf("got %d stops, want 2", got)
 	}
 }
 
@@ -479,7 +475,7 @@ func TestStopBeforeRestart(t *testing.T) {
 	}
 }
 
-// TestOvertake checks that only repairs overtake the wait_exit programs of other applications.
+// TestOvertake checks that a repair does not wait for a user's start of another application, but a second such start does.
 func TestOvertake(t *testing.T) {
 	l := operation(t, waitExitRules+`<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence><running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application>
@@ -488,15 +484,18 @@ func TestOvertake(t *testing.T) {
 	l.process("n3", "shop:db", process.Starting, process.Running)
 	l.ask(StartApplication{Name: "base"})
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
-	l.wantOrders() // The wait_exit program has not started yet.
+	l.wantOrders("start_process shop:db on n1")
 	l.process("n1", "base:migrate", process.Starting)
 	l.ask(StartApplication{Name: "other"})
+	l.wantOrders()
 	l.process("n1", "base:migrate", process.Running)
-	l.wantOrders("start_process shop:db on n1")
+	l.wantOrders()
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	l.wantOrders()
 	l.process("n1", "base:migrate", process.Exited)
 	l.wantOrders("start_process base:db on n1")
+	l.process("n1", "base:db", process.Starting, process.Running)
+	l.wantOrders("start_process other:a on n1")
 }
 
 // TestOrderHasAnEnd checks that a slow node rejects expired orders, judging by the sender's clock and not by

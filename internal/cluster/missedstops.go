@@ -45,11 +45,11 @@ func (c *Core) recordMissedStops(gone *node) {
 	if c.cfg.Conciliation != rules.ConciliationUser {
 		return
 	}
-	for j := range c.stopper.jobs() {
-		for cmd := range j.commands() {
-			if info := cmd.proc.infos[gone]; info != nil && cmd.node == gone && cmd.cause.isUser() {
+	for _, j := range c.stopper.jobs {
+		for s := range j.stops() {
+			if info := s.proc.infos[gone]; info != nil && s.node == gone && s.cause.isUser() {
 				c.missedStops = appendNew(c.missedStops, missedStop{
-					process: cmd.proc.ns, identifier: gone.id.Identifier, startMono: info.StartMono,
+					process: s.proc.ns, identifier: gone.id.Identifier, startMono: info.StartMono,
 				})
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -15,6 +16,8 @@ type Missing struct {
 	Reason string
 	// Repairing is true if the cluster or a node is working on the process, so that no user has to act yet.
 	Repairing bool
+	// Verdict says what the cluster does about the process.
+	Verdict plan.Verdict
 }
 
 // MissingKind classifies why a process does not run.
@@ -30,6 +33,8 @@ const (
 	MissingFrozen     MissingKind = "frozen"      // A lost node may still be running the process.
 	MissingWaiting    MissingKind = "waiting"     // The process waits for a lease, an address or a dependency.
 	MissingBlocked    MissingKind = "blocked"     // An earlier required process of the sequence is not ready.
+	MissingQueued     MissingKind = "queued"      // The start waits for its turn, or for something that ends by itself.
+	MissingStep       MissingKind = "step"        // A required step has not succeeded on the host of the process.
 	// MissingFailedEverywhere means that a process with partition_policy QUORUM has failed on every node that
 	// may run it.
 	MissingFailedEverywhere MissingKind = "failed_everywhere"
@@ -38,6 +43,7 @@ const (
 // Missing returns the processes that should run and do not, sorted by name.
 func (v *View) Missing() []Missing {
 	var list []Missing
+	v = v.WithVerdicts()
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			if m, isMissing := v.MissingProcess(app, p); isMissing {
@@ -53,8 +59,9 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	if !p.Desired || p.hasChild() {
 		return Missing{}, false
 	}
-	m := Missing{Process: p.Namespec}
-	m.Kind, m.Reason = v.explainMissing(app, p)
+	v = v.WithVerdicts()
+	m := Missing{Process: p.Namespec, Verdict: v.Verdict(p)}
+	m.Kind, m.Reason = v.explainMissing(p, m.Verdict)
 	switch m.Kind {
 	case MissingFrozen:
 	// The user must be alerted even while the cluster keeps retrying a takeover_check.
@@ -63,7 +70,7 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	case MissingNotStarted, MissingStopped:
 		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || app.isChanging() || v.isUpdating(app)
 	case MissingBlocked:
-		awaitsChange := func() bool { return !p.deferred && app.isChanging() }
+		awaitsChange := func() bool { return m.Verdict.Act == plan.Keep && app.isChanging() }
 		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || awaitsChange()
 	default:
 		m.Repairing = v.isRepairing(p)
@@ -123,7 +130,8 @@ func (p *ProcessView) latest() ProcessAt {
 	return last
 }
 
-func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind, string) {
+// explainMissing returns why a process is down. If the verdict names nothing that is in the way, the last run does.
+func (v *View) explainMissing(p *ProcessView, verdict plan.Verdict) (MissingKind, string) {
 	at := p.latest()
 	info := at.Info
 	nick := v.Instance(at.Identifier).Nick
@@ -134,13 +142,15 @@ func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind
 	if reason := v.explainFailover(p); reason != "" {
 		return MissingFailedEverywhere, reason
 	}
-	blocker := app.blockerOf(p)
 	switch {
 	case info.State.IsRunning():
 		return MissingWaiting, "it waits on " + nick + " for " + info.Waiting
-	case blocker != nil && (p.deferred || p.Shown == process.Stopped):
-		return MissingBlocked, "it starts after " + blocker.Namespec.String() + ", which is required and is " +
-			blocker.Shown.String()
+	case verdict.Reason == plan.StepLapsed || verdict.Reason == plan.StepFailed:
+		return MissingStep, verdict.String()
+	case verdict.Reason == plan.Halted && (verdict.Act == plan.Wait || p.Shown == process.Stopped):
+		return MissingBlocked, verdict.String()
+	case verdict.Act == plan.Wait:
+		return MissingQueued, verdict.String()
 	case p.Shown == process.Fatal && p.Reason == noResource:
 		return MissingNoNode, "no node can take it (" + p.Detail + ")"
 	case p.Shown == process.Fatal && p.Reason != "":
@@ -163,21 +173,11 @@ func (v *View) explainMissing(app *ApplicationView, p *ProcessView) (MissingKind
 	return MissingStopped, "it was stopped on " + nick + " and has not been started again"
 }
 
-// blockerOf returns a required process that comes before p in the start sequence and is not ready, or nil.
-func (a *ApplicationView) blockerOf(p *ProcessView) *ProcessView {
-	for _, q := range a.Processes {
-		if q.blocks && q.Rules.StartSequence < p.Rules.StartSequence {
-			return q
-		}
-	}
-	return nil
-}
-
 // isRepairing reports whether the cluster or a node is doing something that may bring the process back without
 // user action.
 func (v *View) isRepairing(p *ProcessView) bool {
 	master := v.Master()
-	if master == nil || !v.Self.Modes.State.isOperating() || !master.Modes.State.isOperating() {
+	if master == nil || v.isRegrouping(master) {
 		return true
 	}
 	for _, n := range v.Instances {
@@ -197,13 +197,22 @@ func (v *View) isRepairing(p *ProcessView) bool {
 			}
 		}
 	}
-	if !p.deferred {
+	switch verdict := v.Verdict(p); {
+	case verdict.Act == plan.Wait && verdict.Reason == plan.Halted:
+		// A deferred process counts as being repaired if the process that it waits for is running or being repaired.
+		blocker := v.Process(verdict.Blocker.Name)
+		return blocker.hasChild() || blocker.Desired && v.isRepairing(blocker)
+	case verdict.Reason == plan.NoMajority:
 		return false
+	default:
+		return verdict.Act == plan.Wait || verdict.Act == plan.Start
 	}
-	// A deferred process counts as being repaired if the process that it waits for is running or being
-	// repaired.
-	blocker := v.Application(p.Namespec.Group).blockerOf(p)
-	return blocker == nil || blocker.hasChild() || blocker.Desired && v.isRepairing(blocker)
+}
+
+// isRegrouping reports whether the local node or the Master is in an election or in the first distribution.
+func (v *View) isRegrouping(master *InstanceView) bool {
+	isElecting := v.Self.Modes.State == Election || master.Modes.State == Election
+	return isElecting || !v.EffectiveState().isOperating() || !effectiveState(&master.Modes, &master.Modes).isOperating()
 }
 
 // waitsBriefly reports whether the process waits for something that is expected to arrive soon. An IP address
@@ -216,19 +225,4 @@ func (p *ProcessInfo) waitsBriefly() bool {
 // any of its jobs counts.
 func (m *Modes) worksOn(application string) bool {
 	return slices.Contains(m.Jobs, application) || len(m.Jobs) == 0 && (m.Starting || m.Stopping)
-}
-
-// jobNames returns the sorted names of the applications for which this node has jobs.
-func (c *Core) jobNames() []string {
-	if !c.starter.isBusy() && !c.stopper.isBusy() {
-		return nil
-	}
-	var names []string
-	for _, s := range []*sequencer{&c.starter, &c.stopper} {
-		for j := range s.jobs() {
-			names = append(names, j.app.name)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }

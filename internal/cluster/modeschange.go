@@ -21,6 +21,8 @@ type ModesChange struct {
 	// The remaining fields describe the lists of the same names.
 	Lost          ListChange[process.Namespec] `json:"lost,omitempty"`
 	PendingStarts ListChange[process.Namespec] `json:"pending_starts,omitempty"`
+	Tickets       ListChange[SharedTicket]     `json:"tickets,omitempty"`
+	PendingStops  ListChange[process.Namespec] `json:"pending_stops,omitempty"`
 	Jobs          ListChange[string]           `json:"jobs,omitempty"`
 	Done          ListChange[Done]             `json:"done,omitempty"`
 	ReplacedSteps ListChange[process.Namespec] `json:"replaced_steps,omitempty"`
@@ -36,6 +38,8 @@ func diffModes(a, b *Modes) *ModesChange {
 	change := &ModesChange{
 		Lost:          diffLists(a.Lost, b.Lost),
 		PendingStarts: diffLists(a.PendingStarts, b.PendingStarts),
+		Tickets:       diffLists(a.Tickets, b.Tickets),
+		PendingStops:  diffLists(a.PendingStops, b.PendingStops),
 		Jobs:          diffLists(a.Jobs, b.Jobs),
 		Done:          diffLists(a.Done, b.Done),
 		ReplacedSteps: diffLists(a.ReplacedSteps, b.ReplacedSteps),
@@ -74,6 +78,8 @@ func (c *ModesChange) applyExceptInstances(m Modes) (_ Modes, ok bool) {
 	}
 	ok = c.Lost.applyTo(&m.Lost) &&
 		c.PendingStarts.applyTo(&m.PendingStarts) &&
+		c.Tickets.applyTo(&m.Tickets) &&
+		c.PendingStops.applyTo(&m.PendingStops) &&
 		c.Jobs.applyTo(&m.Jobs) &&
 		c.Done.applyTo(&m.Done) &&
 		c.ReplacedSteps.applyTo(&m.ReplacedSteps) &&
@@ -127,6 +133,7 @@ func (m *Modes) copyStatus(from *Modes) {
 	m.Stopping = from.Stopping
 	m.Term = from.Term
 	m.Protocol = from.Protocol
+	m.HasOperated = from.HasOperated
 }
 
 // hasStatusOf compares the fields that copyStatus copies.
@@ -138,7 +145,8 @@ func (m *Modes) hasStatusOf(other *Modes) bool {
 		m.Starting == other.Starting &&
 		m.Stopping == other.Stopping &&
 		m.Term == other.Term &&
-		m.Protocol == other.Protocol
+		m.Protocol == other.Protocol &&
+		m.HasOperated == other.HasOperated
 }
 
 // hasObservationsOf compares the fields that every node updates when any node or process changes.
@@ -151,6 +159,8 @@ func (m *Modes) hasObservationsOf(other *Modes) bool {
 func (m *Modes) hasDecisionsOf(other *Modes) bool {
 	return m.hasStatusOf(other) &&
 		slices.Equal(m.PendingStarts, other.PendingStarts) &&
+		slices.Equal(m.Tickets, other.Tickets) &&
+		slices.Equal(m.PendingStops, other.PendingStops) &&
 		slices.Equal(m.Jobs, other.Jobs) &&
 		slices.Equal(m.ReplacedSteps, other.ReplacedSteps) &&
 		slices.Equal(m.Updating, other.Updating) &&

@@ -6,9 +6,9 @@ import (
 	"github.com/supvisors/supvisors/internal/legacy"
 )
 
-// handleOrderFailed ends the command whose order was rejected, unless the process is already starting or
+// handleOrderFailed ends the start or stop whose order was rejected, unless the process is already starting or
 // stopping as required. It ignores unreachable nodes: if gossip loses the node, the start is placed again, and
-// otherwise the command times out.
+// otherwise the order times out.
 func (c *Core) handleOrderFailed(ev OrderFailed) {
 	o := ev.Order
 	if o.Action.ConcernsReplica() {
@@ -20,37 +20,49 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 	if ev.Lost || ev.AlreadyStarted {
 		return
 	}
-	s := &c.starter
-	if o.Action == StopProcess {
-		if legacy.IsNotRunning(ev.Reason) {
-			// The refusal has arrived before the event that reports the stop of the process, or before the
-			// notification that the node has restarted.
-			return
-		}
-		s = &c.stopper
+	switch p, n := c.find(o.Namespec), c.byID[o.To]; {
+	case p == nil || n == nil:
+	case o.Action == StartProcess:
+		c.handleStartRefused(p, n, ev)
+	// A refusal with NOT_RUNNING has arrived before the event that reports the stop of the process, or before the
+	// notification that the node has restarted. A node that shuts down stops all its processes by itself.
+	case o.Action == StopProcess && !legacy.IsNotRunning(ev.Reason) && n.shutdown == nil:
+		c.handleStopRefused(p, n, ev)
 	}
-	for _, j := range s.current {
-		for _, cmd := range slices.Clone(j.current) {
-			if cmd.proc.ns != o.Namespec || cmd.node.id.Identifier != o.To || cmd.isQueued || c.isInProgress(s, cmd) {
-				continue
-			}
-			if o.Action == StopProcess && cmd.node.shutdown != nil {
-				continue // The node stops all its processes by itself.
-			}
-			if c.mayBeFromEarlierTerm(o) {
-				// The order is sent again in the new term. The command keeps its deadline until then.
-				cmd.isQueued = true
-				cmd.minTerm = o.Term + 1
-				continue
-			}
-			if o.Action == StopProcess && cmd.proc.runsOn(cmd.node) {
-				// The process keeps running, so it must not be shown as STOPPED.
-				j.current = without(j.current, cmd)
-				continue
-			}
-			c.failCommand(s, j, cmd, ev.Reason)
+}
+
+func (c *Core) handleStartRefused(p *proc, n *node, ev OrderFailed) {
+	t := p.ticket
+	if t == nil || t.node != n || !t.isOrdered() || p.infos[n] != nil && p.infos[n].State.IsRunning() {
+		return
+	}
+	if !c.repeatsInNewTerm(&t.delivery, ev.Order) {
+		c.failStart(t, ev.Reason)
+	}
+}
+
+func (c *Core) handleStopRefused(p *proc, n *node, ev OrderFailed) {
+	isRefused := func(s *stop) bool { return s.proc == p && s.node == n && !s.isQueued && !s.isInProgress() }
+	for _, s := range c.stopper.findCurrent(isRefused) {
+		switch {
+		case c.repeatsInNewTerm(&s.delivery, ev.Order):
+		case p.runsOn(n):
+			s.end() // The process keeps running, so it must not be shown as STOPPED.
+		default:
+			c.failStop(s, ev.Reason)
 		}
 	}
+}
+
+// repeatsInNewTerm queues a refused order again if an election may have caused the refusal, and reports whether it did.
+// The order keeps its deadline until it is sent.
+func (c *Core) repeatsInNewTerm(d *delivery, o Order) bool {
+	if !c.mayBeFromEarlierTerm(o) {
+		return false
+	}
+	d.isQueued = true
+	d.minTerm = o.Term + 1
+	return true
 }
 
 // handleOrderReceived accepts or rejects an order. It rejects orders from isolated nodes, orders from an
@@ -96,6 +108,9 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 	case AddReplica, StopReplica, RemoveReplica:
 		c.replicas.acceptReplicaOrder(o)
 	case StopProcess:
+		if p := c.find(o.Namespec); p != nil {
+			p.isStoppingForRestart = o.Again && slices.Contains(p.running, c.self)
+		}
 		if o.Again && o.From != c.cfg.Self {
 			c.expectRestart(o)
 		}

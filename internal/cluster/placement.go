@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -185,12 +186,9 @@ func (c *Core) machineLoad(n *node, requested map[*node]int) int {
 // requestedLoads returns, per node, the load of the starts that are placed but not yet included in node.load.
 func (c *Core) requestedLoads() map[*node]int {
 	sums := map[*node]int{}
-	for _, j := range c.starter.current {
-		for cmd := range j.commands() {
-			if cmd.node != nil && cmd.proc.rules.ExpectedLoad != 0 &&
-				!(cmd.proc.state.IsRunning() && cmd.proc.runsOn(cmd.node)) {
-				sums[cmd.node] += cmd.proc.rules.ExpectedLoad
-			}
+	for t := range c.starter.tickets() {
+		if t.node != nil && t.proc.rules.ExpectedLoad != 0 && !t.proc.runsOn(t.node) {
+			sums[t.node] += t.proc.rules.ExpectedLoad
 		}
 	}
 	return sums
@@ -199,11 +197,9 @@ func (c *Core) requestedLoads() map[*node]int {
 // requestedStarts counts the starts that are placed but not up on their node yet.
 func (c *Core) requestedStarts() map[*node]int {
 	counts := map[*node]int{}
-	for _, j := range c.starter.current {
-		for cmd := range j.commands() {
-			if cmd.node != nil && !cmd.proc.runsOn(cmd.node) {
-				counts[cmd.node]++
-			}
+	for t := range c.starter.tickets() {
+		if t.node != nil && !t.proc.runsOn(t.node) {
+			counts[t.node]++
 		}
 	}
 	return counts
@@ -238,42 +234,93 @@ func (c *Core) possibleNodes(p *proc) []*node {
 	return c.allowedNodes(p.rules.Identifiers)
 }
 
-// placeStart returns the node for a start, or nil and the reasons. If the application stays together, the
-// command either has a reserved node already or is placed within job.chosenNodes.
-func (c *Core) placeStart(j *job, cmd *command) (*node, rejections) {
-	if cmd.onlyOn != "" {
-		return c.placeOnGivenNode(cmd)
+// placeStart returns the node for a ticket, or nil and the reasons. It prefers the hosts that wait for no step.
+func (c *Core) placeStart(t *ticket, obstacles []plan.Obstacle) (*node, rejections) {
+	p, j := t.proc, t.proc.app.startJob
+	if p.app.staysTogether() && j.home == nil {
+		c.placeTogether(t, obstacles)
 	}
-	p := cmd.proc
-	strategy := cmd.strategy
-	nodes := c.possibleNodes(cmd.proc)
-	if j.staysTogether() {
-		strategy = j.strategy
-		nodes = j.chosenNodes
-		if len(nodes) == 0 {
-			return nil, j.rejected
+	untried := combineFilters(triedFilter(t), barredFilter(obstacles))
+	if t.OnlyOn != "" {
+		return c.placeOnGivenNode(t, untried)
+	}
+	nodes, strategy := c.possibleNodes(p), t.strategy
+	if j.home != nil {
+		if len(j.home.nodes) == 0 {
+			return nil, j.home.rejected
+		}
+		// The reservation has counted the load already.
+		if n := t.node; n != nil && firstRejection(n, []filter{untried, c.runningFilter, configuredFilter(p)}) == "" {
+			return n, nil
+		}
+		nodes, strategy = j.home.nodes, j.home.strategy
+	}
+	preferred := cmp.Or(t.node, c.updatedNode(t))
+	t.node = nil
+	if nodes = t.limit(nodes); t.Kind == plan.Step && t.limitedTo != "" {
+		strategy = rules.Config
+	}
+	if slices.Contains(nodes, preferred) {
+		filters := []filter{untried, c.runningFilter, configuredFilter(p)}
+		if n, _ := c.chooseNode([]*node{preferred}, rules.Config, p.rules.ExpectedLoad, filters...); n != nil {
+			return n, nil
 		}
 	}
-	if n := cmd.node; n != nil {
-		if reason := firstRejection(n, []filter{triedFilter(cmd), c.runningFilter, configuredFilter(p)}); reason != "" {
-			return nil, rejections{{node: n, reason: reason}}
-		}
-		return n, nil
-	}
-	if cmd.cause.Kind == ByRollout {
-		nodes = j.restrict(nodes)
-	}
-	return c.chooseStartNode(p.app, nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), configuredFilter(p))
+	return preferPrepared(obstacles, untried, func(accepted filter) (*node, rejections) {
+		return c.chooseStartNode(p.app, nodes, strategy, p.rules.ExpectedLoad, accepted, configuredFilter(p))
+	})
 }
 
-// placeOnGivenNode returns the node that a command names, or nil and the reason. As with Supervisor's own methods,
+// preferPrepared calls choose for the nodes that pass a filter and wait for no step. If that finds no node, it lets
+// choose take the others too.
+func preferPrepared(
+	obstacles []plan.Obstacle, accepted filter, choose func(filter) (*node, rejections),
+) (*node, rejections) {
+	if slices.ContainsFunc(obstacles, func(o plan.Obstacle) bool { return o.Reason == plan.AwaitsHost }) {
+		isPrepared := func(n *node) string {
+			if findObstacle(obstacles, n).Reason == plan.AwaitsHost {
+				return "its host waits for a step"
+			}
+			return ""
+		}
+		if n, rejected := choose(combineFilters(accepted, isPrepared)); n != nil {
+			return n, rejected
+		}
+	}
+	return choose(accepted)
+}
+
+// barredFilter rejects the nodes on whose host a required step has not succeeded.
+func barredFilter(obstacles []plan.Obstacle) filter {
+	return func(n *node) string {
+		if o := findObstacle(obstacles, n); o.IsBarred() {
+			return o.String()
+		}
+		return ""
+	}
+}
+
+func combineFilters(filters ...filter) filter {
+	return func(n *node) string { return firstRejection(n, filters) }
+}
+
+// updatedNode returns the node on which an update has stopped and replaced a process, if the Master starts that process
+// by itself. Other nodes may still have the old configuration. The result is nil for any other start.
+func (c *Core) updatedNode(t *ticket) *node {
+	if t.cause.Kind != BySequence {
+		return nil
+	}
+	return c.byID[t.proc.downtime.RemovedFrom]
+}
+
+// placeOnGivenNode returns the node that a ticket names, or nil and the reason. As with Supervisor's own methods,
 // neither the rules, the load nor a drain keep the process from that node.
-func (c *Core) placeOnGivenNode(cmd *command) (*node, rejections) {
-	n := c.nodeByNick(cmd.onlyOn)
+func (c *Core) placeOnGivenNode(t *ticket, untried filter) (*node, rejections) {
+	n := c.nodeByNick(t.OnlyOn)
 	if n == nil {
 		return nil, nil
 	}
-	filters := []filter{triedFilter(cmd), configuredFilter(cmd.proc)}
+	filters := []filter{untried, configuredFilter(t.proc)}
 	if n.state != InstanceRunning || n.shutdown != nil {
 		filters = append(filters, c.runningFilter)
 	}
@@ -295,137 +342,15 @@ func (c *Core) chooseStartNode(
 			return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured, takesPart)
 		}
 	}
-	return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured, c.preparedFilter(app))
+	return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured)
 }
 
-// restrict filters nodes by the job's onlyOn setting.
-func (j *job) restrict(nodes []*node) []*node {
-	if j.onlyOn == "" {
+// limit returns those of the nodes that limitedTo allows.
+func (t *ticket) limit(nodes []*node) []*node {
+	if t.limitedTo == "" {
 		return nodes
 	}
-	return matching(nodes, func(n *node) bool { return n.id.Nick == j.onlyOn })
-}
-
-// staysTogether reports whether the job must keep its application on one node or host.
-func (j *job) staysTogether() bool { return j.distribution != rules.AllInstances }
-
-// placeTogether runs before the first start of a job whose application stays together. It chooses the node
-// (SINGLE_INSTANCE) or the nodes of one host (SINGLE_NODE) with room for the whole start sequence, and reserves
-// a node for each planned command.
-func (c *Core) placeTogether(j *job) {
-	if j.app.rules.Managed {
-		j.distribution = j.app.rules.Distribution
-	}
-	if !j.staysTogether() {
-		return
-	}
-	j.chosenNodes, j.rejected = c.nodesTogether(j)
-	if len(j.chosenNodes) == 0 {
-		c.log(Warn, "application %s: no instance has capacity for the whole application (%s)", j.app.name, j.rejected)
-	}
-	for cmd := range j.commands() {
-		cmd.node = nil
-		// A running process gets no reservation. If it exits before its turn, it is placed in the remaining
-		// capacity.
-		if !cmd.proc.state.IsRunning() && cmd.onlyOn == "" {
-			cmd.node, _ = c.chooseStartNode(j.app, j.restrict(j.chosenNodes), j.strategy, cmd.proc.rules.ExpectedLoad,
-				triedFilter(cmd), configuredFilter(cmd.proc))
-		}
-	}
-}
-
-func (c *Core) nodesTogether(j *job) ([]*node, rejections) {
-	load := 0
-	for _, p := range j.app.sequencedProcs() {
-		if !p.state.IsRunning() {
-			load += p.rules.ExpectedLoad
-		}
-	}
-	nodes := c.applicationNodes(j.app)
-	known := c.allProcessesFilter(j.app)
-	if j.distribution == rules.SingleNode {
-		known = c.machineFilter(j.app, nodes)
-	}
-	n, rejected := c.chooseStartNode(j.app, j.restrict(c.colocatedNodes(j, nodes)), j.strategy, load,
-		j.untriedFilter, known)
-	if n == nil {
-		return nil, rejected
-	}
-	if j.distribution == rules.SingleInstance {
-		return []*node{n}, nil
-	}
-	return slices.DeleteFunc(slices.Clone(nodes), func(m *node) bool { return !n.sharesMachine(m) }), nil
-}
-
-// colocatedNodes returns the given nodes on which the application already runs, or for SINGLE_NODE those on the
-// same host. If there are no such nodes, it returns all given nodes.
-func (c *Core) colocatedNodes(j *job, nodes []*node) []*node {
-	var there []*node
-	for _, p := range j.app.unreplicated() {
-		there = append(there, p.upNodes()...)
-	}
-	with := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool {
-		return c.runningFilter(n) != "" || !slices.ContainsFunc(there, func(m *node) bool {
-			return m == n || j.distribution == rules.SingleNode && m.sharesMachine(n)
-		})
-	})
-	if len(with) == 0 {
-		return nodes
-	}
-	return with
-}
-
-// moveTogether relocates the jobs that were starting a whole application on a lost node. The processes that had
-// already started there are started again.
-func (c *Core) moveTogether(gone *node) {
-	for _, j := range c.starter.current {
-		if !j.staysTogether() || !slices.Contains(j.chosenNodes, gone) ||
-			slices.ContainsFunc(j.chosenNodes, func(n *node) bool { return n.state == InstanceRunning }) {
-			continue
-		}
-		lost := slices.DeleteFunc(j.started, func(cmd *command) bool {
-			return !slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == cmd.proc })
-		})
-		for _, cmd := range slices.Concat(lost, j.current) {
-			seq := cmd.proc.rules.StartSequence
-			j.planned[seq] = append(j.planned[seq], cmd)
-		}
-		j.started = nil
-		j.current = nil
-		for cmd := range j.commands() {
-			cmd.node = nil
-			cmd.hasStarted = false
-			cmd.deadline = noDeadline
-		}
-		c.log(Info, "application %s starts elsewhere: %s is lost", j.app.name, gone)
-		c.placeTogether(j)
-	}
-}
-
-// allProcessesFilter accepts the nodes on which all processes of an application are configured and enabled.
-func (c *Core) allProcessesFilter(app *application) filter {
-	return func(n *node) string {
-		for _, p := range app.unreplicated() {
-			if reason := configuredFilter(p)(n); reason != "" {
-				return reason
-			}
-		}
-		return ""
-	}
-}
-
-// machineFilter accepts a node if the allowed nodes of its host together have all processes of an application.
-func (c *Core) machineFilter(app *application, nodes []*node) filter {
-	return func(n *node) string {
-		for _, p := range app.unreplicated() {
-			if !slices.ContainsFunc(nodes, func(m *node) bool {
-				return n.sharesMachine(m) && configuredFilter(p)(m) == ""
-			}) {
-				return "no node on its host is configured to run " + p.ns.String()
-			}
-		}
-		return ""
-	}
+	return matching(nodes, func(n *node) bool { return n.id.Nick == t.limitedTo })
 }
 
 // assignNumbered assigns a node to each process with @ or # in its identifiers rule. Among the processes of one

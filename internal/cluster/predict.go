@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // A prediction runs the real start logic on a copy of the Core and simulates the success of every start. There
@@ -23,7 +24,7 @@ func (c *Core) testStartApplication(r TestStartApplication) ([]Prediction, error
 	// As in Supvisors, the assignment is made on the real Core, so that a later start uses the predicted nodes.
 	c.assignNumbered(app)
 	t := c.clone()
-	t.startApplication(t.byApp[r.Name], r.Strategy, Cause{Kind: ByRequest})
+	t.simulateApplicationRequest(t.byApp[r.Name], r.Strategy)
 	return t.predict(), nil
 }
 
@@ -39,10 +40,23 @@ func (c *Core) testStartProcess(r TestStartProcess) ([]Prediction, error) {
 	}
 	c.assignNumbered(procs[0].app)
 	t := c.clone()
-	for _, p := range procs {
-		t.startProcess(t.find(p.ns), r.Strategy, "", Cause{Kind: ByRequest})
-	}
+	t.simulateProcessRequest(procs, r.Strategy)
 	return t.predict(), nil
+}
+
+// simulateApplicationRequest issues tickets on a copy of the Core, as if a user had asked to start the application.
+func (c *Core) simulateApplicationRequest(app *application, strategy rules.StartingStrategy) {
+	cause := Cause{Kind: ByRequest}
+	c.recordApplicationRequest(app, IntentRun, cause)
+	c.startApplication(app, strategy, cause)
+}
+
+// simulateProcessRequest is like simulateApplicationRequest for processes of the original Core.
+func (c *Core) simulateProcessRequest(originals []*proc, strategy rules.StartingStrategy) {
+	cause := Cause{Kind: ByRequest}
+	procs := mapSlice(originals, func(p *proc) *proc { return c.find(p.ns) })
+	c.recordProcessRequest(procs, IntentRun, cause)
+	c.startProcesses(procs, strategy, "", cause)
 }
 
 // whatIf simulates a start on a copy of the Core in which the processes are stopped and the nodes in r.Down are
@@ -78,15 +92,13 @@ func (c *Core) whatIf(r WhatIf) ([]PredictedStart, error) {
 		t.simulateStopped(t.find(p.ns))
 	}
 	var starts []PredictedStart
-	t.onPlaced = func(j *job, cmd *command, n *node, rejected rejections) {
-		starts = append(starts, t.describePlacement(j, cmd, n, rejected))
+	t.onPlaced = func(start *ticket, rejected rejections) {
+		starts = append(starts, t.describePlacement(start, rejected))
 	}
 	if app != nil {
-		t.startApplication(t.byApp[app.name], r.Strategy, Cause{Kind: ByRequest})
+		t.simulateApplicationRequest(t.byApp[app.name], r.Strategy)
 	} else {
-		for _, p := range procs {
-			t.startProcess(t.find(p.ns), r.Strategy, "", Cause{Kind: ByRequest})
-		}
+		t.simulateProcessRequest(procs, r.Strategy)
 	}
 	t.predict()
 	for i, p := range starts {
@@ -114,20 +126,20 @@ func (c *Core) simulateStopped(p *proc) {
 
 // describePlacement converts the outcome of one placement into a PredictedStart. If the application stays
 // together, it includes the rejections from the earlier choice of the application's nodes.
-func (c *Core) describePlacement(j *job, cmd *command, chosen *node, rejected rejections) PredictedStart {
-	p := cmd.proc
+func (c *Core) describePlacement(t *ticket, rejected rejections) PredictedStart {
+	p, chosen := t.proc, t.node
 	list := PredictedStart{Namespec: p.ns, Number: p.rules.StartSequence}
 	if chosen != nil {
 		list.Node = chosen.id.Identifier
 	}
 	allowed := c.possibleNodes(p)
-	if j.staysTogether() {
-		allowed = c.applicationNodes(j.app)
-		rejected = slices.Concat(j.rejected, rejected)
+	if home := p.app.startJob.home; home != nil {
+		allowed = c.applicationNodes(p.app)
+		rejected = slices.Concat(home.rejected, rejected)
 	}
 	requested := c.requestedLoads()
-	if cmd.node != nil {
-		requested[cmd.node] -= p.rules.ExpectedLoad // Show the load without the command's own reservation.
+	if chosen != nil {
+		requested[chosen] -= p.rules.ExpectedLoad // Show the load without the ticket's own reservation.
 	}
 	for _, n := range c.nodes {
 		choice := NodeChoice{Node: n.id.Identifier, Load: n.load + requested[n]}
@@ -146,10 +158,8 @@ func (c *Core) describePlacement(j *job, cmd *command, chosen *node, rejected re
 // predict simulates the planned starts to completion and returns the outcome for each process.
 func (c *Core) predict() []Prediction {
 	var procs []*proc
-	for j := range c.starter.jobs() {
-		for cmd := range j.commands() {
-			procs = appendNew(procs, cmd.proc)
-		}
+	for t := range c.starter.tickets() {
+		procs = append(procs, t.proc)
 	}
 	c.runJobs()
 	for len(c.effects) > 0 {
@@ -212,25 +222,28 @@ func (c *Core) ranOn(p *proc) string {
 // no jobs, requests or effects.
 func (c *Core) clone() *Core {
 	t := &Core{
-		cfg:         c.cfg,
-		now:         c.now,
-		start:       c.start,
-		wall:        c.wall,
-		lastTickAt:  c.lastTickAt,
-		seq:         c.seq,
-		sharedModes: c.sharedModes,
-		byApp:       map[string]*application{},
+		cfg:          c.cfg,
+		now:          c.now,
+		start:        c.start,
+		wall:         c.wall,
+		lastTickAt:   c.lastTickAt,
+		seq:          c.seq,
+		sharedModes:  c.sharedModes,
+		isPrediction: true,
+		byApp:        map[string]*application{},
 	}
 	t.cfg.Clock = new(hlc.Clock) // A prediction must not advance the real clock.
 	t.cfg.Clock.Observe(c.cfg.Clock.Latest())
 	t.initComponents()
-	t.starter.lowFirst = true
+	t.leaseVoters = c.leaseVoters
 	t.participants = c.participants
 	t.records.byName = maps.Clone(c.records.byName)
 	nodes := map[*node]*node{}
 	for _, n := range c.nodes {
 		m := *n
 		m.forced = nil // The predicted start would clear the forced states.
+		m.modes.dropWork()
+		m.topologyVersion = &t.topologyVersion
 		t.nodes = append(t.nodes, &m)
 		t.byID[m.id.Identifier] = &m
 		nodes[n] = &m
@@ -239,12 +252,17 @@ func (c *Core) clone() *Core {
 	for _, app := range c.apps {
 		a := *app
 		a.procs = nil
+		a.startJob = nil
+		a.stopJob = nil
+		a.description = nil
 		for _, p := range app.procs {
 			q := *p
 			q.app = &a
 			q.assigned = nodes[p.assigned]
 			q.running = nil
 			q.forced = nil
+			q.ticket = nil
+			q.description = nil
 			for _, n := range p.running {
 				q.running = append(q.running, nodes[n])
 			}
@@ -258,4 +276,13 @@ func (c *Core) clone() *Core {
 		t.byApp[a.name] = &a
 	}
 	return t
+}
+
+// dropWork clears what a node is doing, whose end a prediction would not see.
+func (m *Modes) dropWork() {
+	m.Tickets = nil
+	m.PendingStarts = nil
+	m.PendingStops = nil
+	m.Jobs = nil
+	m.Updating = nil
 }

@@ -72,7 +72,7 @@ func (c *Core) whatIfEnds(r WhatIfEnds) ([]Move, error) {
 func (c *Core) simulateReturn(n *node, autostart []process.Namespec, moves []Move) []Move {
 	n.state = InstanceRunning
 	c.running = nil
-	c.recentStarts = nil // The earlier starts are too old to count as double starts.
+	c.starter.recent = nil // The earlier starts are too old to count as double starts.
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			if p.infos[n] == nil {

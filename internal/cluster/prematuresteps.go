@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/plan"
+)
 
 // A failed step, such as a migration, normally waits for a user. But the start order continues without a process that
 // has no node, so a step can fail only because the host of its database boots late. Such a premature step gets another
@@ -13,10 +17,15 @@ func (c *Core) noteStepFailure(p *proc) {
 	}
 }
 
-// wasPremature reports whether a process that precedes a step was unavailable when the step failed, and can run now.
-func (c *Core) wasPremature(p *proc) bool {
-	then := p.downtime.PredecessorsAtFailure
-	return then != nil && c.countAvailablePredecessors(p) > *then
+// forgivePrematureSteps marks the failed steps of an application before which a process can run now that could not when
+// the step failed.
+func (c *Core) forgivePrematureSteps(app *application) {
+	for _, p := range app.procs {
+		if then := p.downtime.PredecessorsAtFailure; then != nil && c.countAvailablePredecessors(p) > *then {
+			p.downtime.IsPremature = true
+			c.touchProcess(p)
+		}
+	}
 }
 
 // countAvailablePredecessors counts the processes that come before p in the start order of the cluster, and that run
@@ -26,7 +35,7 @@ func (c *Core) countAvailablePredecessors(p *proc) (count int) {
 		var earlier []*proc
 		if app == p.app {
 			earlier = matching(app.procs, p.startsAfter)
-		} else if startPosition(app.rules.StartSequence) < startPosition(p.app.rules.StartSequence) {
+		} else if plan.Position(app.rules.StartSequence) < plan.Position(p.app.rules.StartSequence) {
 			earlier = app.sequencedProcs()
 		}
 		for _, q := range earlier {
@@ -37,4 +46,9 @@ func (c *Core) countAvailablePredecessors(p *proc) (count int) {
 		}
 	}
 	return count
+}
+
+// startsAfter reports whether p comes later than q in the start sequence of their application.
+func (p *proc) startsAfter(q *proc) bool {
+	return q.rules.StartSequence > 0 && q.rules.StartSequence < p.rules.StartSequence
 }

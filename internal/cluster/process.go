@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -25,8 +26,12 @@ type application struct {
 	// formulaError is the last error from evaluating operational_status. It is kept to log each error only
 	// once.
 	formulaError string
-	// view caches the ApplicationView. It is nil if it must be rebuilt.
-	view *ApplicationView
+	// startJob and stopJob are the jobs of the local node for the application, or nil.
+	startJob *startJob
+	stopJob  *stopJob
+	// view and description cache the ApplicationView and the input of plan.Decide. They are nil if they must be rebuilt.
+	view        *ApplicationView
+	description *plan.Application
 }
 
 // proc is one process across the whole cluster. It holds the status that each node reports for the process, and
@@ -42,14 +47,13 @@ type proc struct {
 	// has no such rule or has not been assigned yet.
 	assigned *node
 	// frozen is set while the cluster must not start the process because a lost node may still run it.
-	frozen *Frozen
-	// hasJobFromBeforeLoss is true while the application still has a job that it had when the process was
-	// frozen.
-	hasJobFromBeforeLoss bool
-	failover             failover
-	downtime             downtime
-	// pendingRound is the last value of Core.pendingRound at which the process had a pending start.
-	pendingRound uint64
+	frozen   *Frozen
+	failover failover
+	downtime downtime
+	// isStoppingForRestart is true from an order with Again until the local copy has stopped.
+	isStoppingForRestart bool
+	// ticket is the start that the local node owes for the process, or nil.
+	ticket *ticket
 
 	// refreshProcess derives the following fields from infos.
 	state    process.State
@@ -64,8 +68,9 @@ type proc struct {
 	args string
 	// updatedAt is when the state of the process was last reported or forced.
 	updatedAt time.Time
-	// view caches the ProcessView. It is nil if it must be rebuilt.
-	view *ProcessView
+	// view and description cache the ProcessView and the input of plan.Decide. They are nil if they must be rebuilt.
+	view        *ProcessView
+	description *plan.Process
 
 	// overlapSince is when the local node first saw several live copies of a process with partition_policy
 	// QUORUM. It is zero while there is at most one copy.
@@ -326,7 +331,7 @@ func (c *Core) removeProcess(n *node, ns process.Namespec) {
 		return
 	}
 	c.setInfo(p, n, nil)
-	c.loseCommands(func(cmd *command) bool { return cmd.proc == p && cmd.node == n })
+	c.loseOrders(n, p)
 	if len(p.infos) > 0 {
 		return
 	}
@@ -341,12 +346,10 @@ func (c *Core) removeProcess(n *node, ns process.Namespec) {
 }
 
 // loseProcesses marks the processes that were up on a lost node as FATAL on that node. It also saves the node's
-// pending starts for the Master.
+// pending starts and stops for the Master.
 func (c *Core) loseProcesses(n *node) {
 	n.silentEpoch = ""
-	for _, ns := range n.modes.PendingStarts {
-		c.recordPendingStart(ns)
-	}
+	c.inheritWork(&n.modes)
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			c.loseProcess(p, n)

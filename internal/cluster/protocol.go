@@ -21,7 +21,10 @@ const (
 	LastingJobsProtocol = 4
 	// OneWayLinksProtocol replaces a Master that does not hear all nodes, also in a cluster without apps.
 	OneWayLinksProtocol = 4
+	// TicketsProtocol publishes Modes.Tickets and Modes.PendingStops, lets the sequences of the Master continue through
+	// an election, and therefore admits a node without waiting for a sequence.
+	TicketsProtocol = 5
 
 	// CurrentProtocol is the protocol number of this release.
-	CurrentProtocol = DueStartsProtocol
+	CurrentProtocol = TicketsProtocol
 )

@@ -21,6 +21,7 @@ var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps"
 	"github.com/supvisors/supvisors/internal/cluster/settings",
 	"github.com/supvisors/supvisors/internal/cluster/identity",
 	"github.com/supvisors/supvisors/internal/cluster/sticky",
+	"github.com/supvisors/supvisors/internal/cluster/plan",
 	"github.com/supvisors/supvisors/internal/ingress/domain",
 	// A hybrid clock is a counter that the cores of one node share. It gets the time from its caller.
 	"github.com/supvisors/supvisors/internal/cluster/hlc",
@@ -36,7 +37,7 @@ var allowedOfFmt = []string{"Sprintf", "Sprint", "Appendf", "Errorf", "Stringer"
 // prove that.
 func TestPurity(t *testing.T) {
 	var names []string
-	for _, pattern := range []string{"*.go", "identity/*.go", "settings/*.go", "sticky/*.go"} {
+	for _, pattern := range []string{"*.go", "identity/*.go", "plan/*.go", "settings/*.go", "sticky/*.go"} {
 		found, err := filepath.Glob(pattern)
 		if len(found) == 0 {
 			t.Fatalf("no file matches %s: %v", pattern, err)

@@ -17,21 +17,21 @@ func (p *proc) waitsForLease(n *node) bool {
 	return p.rules.Partition == rules.Quorum && info != nil && info.State == process.Starting && info.WaitsForOthers
 }
 
-// leadingCopy returns the node whose copy a start command should follow, preferring a copy that is not waiting
+// leadingCopy returns the node whose copy a ticket should follow, preferring a copy that is not waiting
 // for its lease. The process must be up.
 func (p *proc) leadingCopy() *node {
 	up := p.upNodes()
 	return up[max(0, slices.IndexFunc(up, func(n *node) bool { return !p.waitsForLease(n) }))]
 }
 
-// followOwner redirects a start command to the copy on another node if its own copy has stopped in favor of the
+// followOwner redirects a ticket to the copy on another node if its own copy has stopped in favor of the
 // lease owner.
-func (cmd *command) followOwner() {
-	p := cmd.proc
-	if s := p.infos[cmd.node].State; p.rules.Partition == rules.Quorum &&
+func (t *ticket) followOwner() {
+	p := t.proc
+	if s := p.infos[t.node].State; p.rules.Partition == rules.Quorum &&
 		(s == process.Stopping || s == process.Stopped) && p.state.IsRunning() {
-		cmd.node = p.leadingCopy()
-		cmd.isOrderedHere = false
+		t.node = p.leadingCopy()
+		t.isOrderedHere = false
 	}
 }
 

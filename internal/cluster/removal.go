@@ -12,11 +12,17 @@ func (c *Core) dropProcess(p *proc) {
 	c.conciliated = without(c.conciliated, p)
 	c.failures.open = without(c.failures.open, p)
 	c.failures.processes = without(c.failures.processes, p)
-	c.afterStop = slices.DeleteFunc(c.afterStop, func(r restart) bool { return r.proc == p })
-	isAffected := func(cmd *command) bool { return cmd.proc == p }
-	c.recentStarts = slices.DeleteFunc(c.recentStarts, isAffected)
-	c.dropCommands(&c.starter, isAffected)
-	c.dropCommands(&c.stopper, isAffected)
+	isAffected := func(t *ticket) bool { return t.proc == p }
+	c.starter.recent = slices.DeleteFunc(c.starter.recent, isAffected)
+	if p.ticket != nil {
+		c.starter.remove(p.ticket)
+	}
+	if j := p.app.startJob; j != nil {
+		j.started = slices.DeleteFunc(j.started, isAffected)
+	}
+	if j := p.app.stopJob; j != nil {
+		j.drop(func(s *stop) bool { return s.proc == p })
+	}
 }
 
 // dropApplication removes all references to an application whose last process was removed.
@@ -27,11 +33,11 @@ func (c *Core) dropApplication(app *application) {
 	c.clearLoss(app.placeholder)
 	c.failures.stop = without(c.failures.stop, app)
 	c.failures.restart = without(c.failures.restart, app)
-	c.afterStop = slices.DeleteFunc(c.afterStop, func(r restart) bool { return r.app == app })
-	isAffected := func(j *job) bool { return j.app == app }
-	for _, s := range []*sequencer{&c.starter, &c.stopper} {
-		s.current = slices.DeleteFunc(s.current, isAffected)
-		dropPlanned(s.planned, isAffected)
+	if app.startJob != nil {
+		c.starter.removeJob(app.startJob)
+	}
+	if app.stopJob != nil {
+		c.stopper.removeJob(app.stopJob)
 	}
 }
 
@@ -48,21 +54,7 @@ func (c *Core) forgetNode(n *node) {
 			}
 		}
 	}
-	for j := range c.starter.jobs() {
-		// Planned starts had only reserved the node, so they are placed again later.
-		for _, group := range j.planned {
-			for _, cmd := range group {
-				if cmd.node == n {
-					cmd.node = nil
-				}
-			}
-		}
-		j.chosenNodes = without(j.chosenNodes, n)
-		j.rejected = slices.DeleteFunc(j.rejected, func(r rejection) bool { return r.node == n })
-	}
-	there := func(cmd *command) bool { return cmd.node == n }
-	c.recentStarts = slices.DeleteFunc(c.recentStarts, there)
-	c.dropCommands(&c.stopper, there)
+	c.forgetNodeInJobs(n)
 	for _, m := range c.nodes {
 		if m.nickOwner == n {
 			m.nickOwner = nil
@@ -79,21 +71,25 @@ func (c *Core) forgetNode(n *node) {
 	c.emit(Forget{Identifier: n.id.Identifier})
 }
 
-func (c *Core) dropCommands(s *sequencer, isAffected func(*command) bool) {
-	for j := range s.jobs() {
-		j.current = slices.DeleteFunc(j.current, isAffected)
-		j.started = slices.DeleteFunc(j.started, isAffected)
-		dropPlanned(j.planned, isAffected)
-	}
-}
-
-// dropPlanned removes the affected values from a plan, and deletes the sequence numbers that become empty.
-func dropPlanned[T any](planned map[int][]T, isAffected func(T) bool) {
-	for seq, list := range planned {
-		planned[seq] = slices.DeleteFunc(list, isAffected)
-		if len(planned[seq]) == 0 {
-			delete(planned, seq)
+func (c *Core) forgetNodeInJobs(n *node) {
+	isThere := func(t *ticket) bool { return t.node == n }
+	namesNode := func(r rejection) bool { return r.node == n }
+	for _, j := range c.starter.jobs {
+		for _, t := range j.tickets {
+			// The ticket had only reserved the node, so it is placed again later.
+			if t.node == n {
+				t.node = nil
+			}
 		}
+		j.started = slices.DeleteFunc(j.started, isThere)
+		if j.home != nil {
+			j.home.nodes = without(j.home.nodes, n)
+			j.home.rejected = slices.DeleteFunc(j.home.rejected, namesNode)
+		}
+	}
+	c.starter.recent = slices.DeleteFunc(c.starter.recent, isThere)
+	for _, j := range c.stopper.jobs {
+		j.drop(func(s *stop) bool { return s.node == n })
 	}
 }
 

@@ -66,6 +66,8 @@ type Modes struct {
 	Instances map[string]InstanceState `json:"instances,omitempty"`
 	// Protocol is the value of CurrentProtocol in the daemon that the node runs. Releases up to 0.4 do not send it.
 	Protocol int `json:"protocol,omitempty"`
+	// HasOperated is true if the node has reached OPERATION since it last synchronized. Releases up to 0.5 do not send it.
+	HasOperated bool `json:"operated,omitempty"`
 	// Lost lists the processes that went down with their node and that no Master has repaired yet. It is
 	// published because a new Master may have missed the loss, for example if it is the lost node itself after
 	// a restart.
@@ -73,6 +75,11 @@ type Modes struct {
 	// PendingStarts lists the processes that this node plans to start once other starts or stops have finished.
 	// If the node is lost, the Master starts them.
 	PendingStarts []process.Namespec `json:"owed,omitempty"`
+	// Tickets has the details of the starts that this node owes. Releases up to 0.5 do not send it.
+	Tickets []SharedTicket `json:"tickets,omitempty"`
+	// PendingStops lists the processes that a user has asked this node to stop, and that are not down yet. If the node
+	// is lost, the Master stops them. Releases up to 0.5 do not send it.
+	PendingStops []process.Namespec `json:"pending_stops,omitempty"`
 	// Jobs names the applications for which this node has start or stop jobs. Earlier releases do not send it.
 	Jobs []string `json:"jobs,omitempty"`
 	// Done lists the wait_exit programs that have exited as expected.

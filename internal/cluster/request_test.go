@@ -420,30 +420,45 @@ func TestEnd(t *testing.T) {
 	}
 }
 
-// TestStartWhileStopping checks that the start of a stopping process fails immediately, even while a stop job
-// is running.
+// TestStartWhileStopping checks that a start is refused, as in Supvisors, while a process is stopping for another reason
+// than a user's request to the cluster.
 func TestStartWhileStopping(t *testing.T) {
-	for _, stop := range []Request{StopProcesses{Namespec: "shop:db"}, nil} {
+	l := operation(t, shopRules, nil, "shop:db", "shop:web")
+	l.process("n2", "shop:db", process.Starting, process.Running, process.Stopping)
+	for _, c := range []struct {
+		request Request
+		want    string
+	}{
+		{StartProcesses{Namespec: "shop:db", Wait: true}, "ABNORMAL_TERMINATION: failed to start shop:db"},
+		{StartApplication{Name: "shop", Wait: true}, "ALREADY_STARTED: shop"},
+		{TestStartProcess{Namespec: "shop:db"}, "[]"},
+		{RestartProcesses{Namespec: "shop:db"}, "true"},
+	} {
+		if got := l.ask(c.request); got != c.want {
+			t.Errorf("%+v: %s, want %s", c.request, got, c.want)
+		}
+	}
+	l.wantOrders()
+}
+
+// TestStartWithdrawsStop checks that a start waits for the process that a user's earlier stop is ending, and spares the
+// rest of that stop's sequence.
+func TestStartWithdrawsStop(t *testing.T) {
+	for _, start := range []Request{StartApplication{Name: "shop", Wait: true}, StartProcesses{Namespec: "shop:*", Wait: true}} {
 		l := operation(t, shopRules, nil, "shop:db", "shop:web")
 		l.process("n2", "shop:db", process.Starting, process.Running)
-		if stop != nil && l.ask(stop) != "true" {
-			t.Error("the stop is refused")
+		l.process("n2", "shop:web", process.Starting, process.Running)
+		l.ask(StopApplication{Name: "shop"})
+		l.process("n2", "shop:web", process.Stopping)
+		if got := l.ask(start); got != "pending" {
+			t.Fatalf("%T: got the reply %s while shop:web is stopping", start, got)
 		}
-		l.process("n2", "shop:db", process.Stopping)
-		for _, c := range []struct {
-			request Request
-			want    string
-		}{
-			{StartProcesses{Namespec: "shop:db", Wait: true}, "ABNORMAL_TERMINATION: failed to start shop:db"},
-			{StartApplication{Name: "shop", Wait: true}, "ALREADY_STARTED: shop"},
-			{TestStartProcess{Namespec: "shop:db"}, "[]"},
-			{RestartProcesses{Namespec: "shop:db"}, "true"},
-		} {
-			if got := l.ask(c.request); got != c.want {
-				t.Errorf("%+v: %s, want %s", c.request, got, c.want)
-			}
+		l.process("n2", "shop:web", process.Stopped)
+		l.wantOrders("start_process shop:web on n1")
+		l.process("n1", "shop:web", process.Starting, process.Running)
+		if got := l.answer(l.asked); got != "true" {
+			t.Errorf("%T: got the reply %s, want true", start, got)
 		}
-		l.wantOrders()
 	}
 }
 

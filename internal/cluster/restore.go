@@ -70,6 +70,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	for _, n := range s.Nodes {
 		c.byID[n.Identity.Identifier].nickOwner = lookup(n.Rival)
 	}
+	jobs := jobRestorer{Core: c, at: at, overtaken: map[*proc]bool{}}
 	for _, app := range s.Applications {
 		for _, saved := range app.Processes {
 			var p *proc
@@ -82,7 +83,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 				p.assigned = lookup(saved.Assigned)
 				p.args = saved.Args
 				p.updatedAt = at(saved.Heard)
-				p.hasJobFromBeforeLoss = saved.Overtaken
+				jobs.overtaken[p] = saved.Overtaken
+				p.isStoppingForRestart = saved.IsStoppingForRestart
 				p.downtime = saved.Downtime
 				c.hasDueProcesses = c.hasDueProcesses || p.isDue()
 				p.failover = failover{}
@@ -113,45 +115,6 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		return c.find(ns)
 	}
 	application := func(name string) *application { return c.byApp[name] }
-	restoreRejection := func(r savedRejection) rejection {
-		return rejection{node: lookup(r.Node), reason: r.Why, hasSharedHost: r.Shared}
-	}
-	restoreCommand := func(s savedCommand) *command {
-		return &command{
-			proc:          find(s.Namespec),
-			node:          lookup(s.Node),
-			cause:         s.Cause,
-			strategy:      s.Strategy,
-			onlyOn:        s.OnlyOn,
-			isPreparation: s.Prepares,
-			ignoreExit:    s.IgnoreExit,
-			args:          s.Args,
-			hasStarted:    s.Begun,
-			isOrderedHere: s.Own,
-			respectsLock:  s.Yields,
-			waitsForLock:  s.Held,
-			isQueued:      s.Waiting,
-			deadline:      at(s.Deadline),
-			failedOn:      mapSlice(s.Failed, restoreRejection),
-		}
-	}
-	restoreJob := func(s savedJob) *job {
-		app := application(s.Application)
-		return &job{
-			app:          app,
-			planned:      mapPlanned(s.Planned, restoreCommand),
-			current:      mapSlice(s.Current, restoreCommand),
-			started:      mapSlice(s.Started, restoreCommand),
-			strategy:     s.Strategy,
-			distribution: s.Spread,
-			chosenNodes:  mapSlice(s.Among, lookup),
-			rejected:     mapSlice(s.Refused, restoreRejection),
-			stopAfter:    s.StopAfter,
-			triedSteps:   s.TriedSteps,
-			isUrgent:     s.Urgent,
-			onlyOn:       s.OnlyOn,
-		}
-	}
 	c.now = at(s.Now)
 	c.resumedAt = at(s.ResumedAt)
 	c.start = at(s.Start)
@@ -165,13 +128,9 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.voters = mapSlice(s.Voters, lookup)
 	c.followDeadline = at(s.FollowDeadline)
 	c.groupStops = mapValues(s.GroupStops, at)
-	c.hasNewCapacity = s.HasNewCapacity
+	c.leaseVoters = s.LeaseVoters
 	c.conciliated = mapSlice(s.Conciliated, find)
 	c.conciliatedAt = at(s.ConciliatedAt)
-	c.starter.planned = mapPlanned(s.Starter.Planned, restoreJob)
-	c.starter.current = mapSlice(s.Starter.Current, restoreJob)
-	c.stopper.planned = mapPlanned(s.Stopper.Planned, restoreJob)
-	c.stopper.current = mapSlice(s.Stopper.Current, restoreJob)
 	c.failures = failureHandler{
 		stop:      mapSlice(s.Failures.Stop, application),
 		restart:   mapSlice(s.Failures.Restart, application),
@@ -184,22 +143,9 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			at:             at(l.At),
 			hasFailed:      l.Failed,
 			isPendingStart: l.Owed,
+			ticket:         l.Ticket,
+			isPendingStop:  l.IsPendingStop,
 			obsoleteAfter:  l.Change,
-		}
-	})
-	c.afterStop = mapSlice(s.AfterStop, func(r savedRestart) restart {
-		var p *proc
-		if r.Process != "" {
-			p = find(process.Namespec{Group: r.Application, Process: r.Process})
-		}
-		return restart{
-			app:         application(r.Application),
-			proc:        p,
-			cause:       r.Cause,
-			strategy:    r.Strategy,
-			args:        r.Args,
-			isSequenced: r.IsSequenced,
-			onlyOn:      r.OnlyOn,
 		}
 	})
 	c.reviewFrozen()
@@ -212,17 +158,22 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.setMembers(cfg.Members)
 	c.prefersHubs = s.PrefersHubs || c.mustReachAll()
 	c.self.modes.Protocol = CurrentProtocol
+	c.self.modes.HasOperated = c.self.modes.HasOperated || c.state().isOperating()
 	if s.Records == nil || s.Replicas == nil || s.Shared.Protocol < CurrentProtocol {
 		c.resyncPeers()
 	}
 	if s.Records == nil {
 		c.catchUpOnRecords()
-		return c, nil
+	} else {
+		c.mergeRecords(s.Records.List)
+		c.cfg.Clock.Observe(s.Records.Clock)
+		c.records.reviewAt = at(s.Records.ReviewAt)
+		c.records.changed = nil
 	}
-	c.mergeRecords(s.Records.List)
-	c.cfg.Clock.Observe(s.Records.Clock)
-	c.records.reviewAt = at(s.Records.ReviewAt)
-	c.records.changed = nil
+	jobs.restore(&s)
+	if s.HasNewCapacity && c.isActingMaster() {
+		c.startApplications()
+	}
 	return c, nil
 }
 

@@ -14,93 +14,100 @@ import (
 // noResource is the reason that Supvisors gives for a process that no node can take.
 const noResource = "No resource available"
 
-// retryOnOtherNode places a start again after it has failed on its current node.
-func (c *Core) retryOnOtherNode(j *job, cmd *command, reason string) {
-	c.log(Warn, "process %s did not start on %s: %s", cmd.proc.ns, cmd.node, reason)
-	// The local node is shutting down. Leave the start pending, so that the remaining nodes take it over.
-	if c.self.shutdown != nil && !c.isMaster() {
-		cmd.node = c.self
-		cmd.hasStarted = false
-		cmd.deadline = noDeadline
-		j.current = appendNew(j.current, cmd) // failCommand may have removed the command.
-		return
-	}
-	j.current = without(j.current, cmd)
+// retryOnOtherNode returns a ticket to waiting after its start has failed on its node.
+func (c *Core) retryOnOtherNode(t *ticket, reason string) {
+	c.log(Warn, "process %s did not start on %s: %s", t.Process, t.node, reason)
 	// Another node ordered this start, and that node is responsible for the retry.
-	if cmd.hasStarted && !cmd.isOrderedHere {
-		c.applyStartingFailure(j, cmd)
+	if t.hasStarted && !t.isOrderedHere {
+		c.endTicket(t)
+		c.applyStartingFailure(t)
 		return
 	}
-	cmd.failedOn.add(cmd.node, reason)
-	cmd.node = nil
-	cmd.hasStarted = false
-	cmd.deadline = noDeadline
-	c.startGroup(j, []*command{cmd})
+	t.failedOn.add(t.node, reason)
+	t.returnToWaiting()
+	t.IsRetry = true
+	t.noteChangeCount()
 }
 
-// repeatLostStarts plans again the starts of a user's job whose processes have since gone down with their node, if
+// relocateStarts retries on other nodes the starts that were in progress on a lost node, and ends the reservations of
+// that node. Supvisors treats such starts as failures instead.
+func (c *Core) relocateStarts(gone *node) {
+	for _, t := range c.starter.find(func(t *ticket) bool { return t.node == gone }) {
+		switch {
+		case !t.IsUnderWay:
+			t.node = nil
+		case t.isOrderedHere || !t.hasStarted:
+			c.clearLoss(t.proc)
+			c.retryOnOtherNode(t, "the instance was lost")
+		}
+	}
+}
+
+// repeatLostStarts issues again the tickets of a user's job whose processes have since gone down with their node, if
 // their strategy is RESTART_PROCESS. Otherwise the sequence would continue and report success without them.
-func (c *Core) repeatLostStarts(j *job) {
-	if j.staysTogether() || j.stopAfter {
+func (c *Core) repeatLostStarts(j *startJob) {
+	if j.home != nil || j.stopAfter {
 		return
 	}
-	needsRepeat := func(cmd *command) bool {
-		p := cmd.proc
-		mayMove := cmd.onlyOn == "" && p.rules.RunningFailure == rules.RunningFailureRestartProcess &&
+	needsRepeat := func(t *ticket) bool {
+		p := t.proc
+		mayMove := t.OnlyOn == "" && p.rules.RunningFailure == rules.RunningFailureRestartProcess &&
 			p.rules.Partition != rules.Freeze
 		isLost := func(l loss) bool { return l.proc == p && l.hasFailed }
-		return cmd.cause.isUser() && mayMove && slices.ContainsFunc(c.lost, isLost) && c.isDesired(p)
+		return t.cause.isUser() && mayMove && p.ticket == nil && slices.ContainsFunc(c.lost, isLost) && c.isDesired(p)
 	}
-	for _, cmd := range matching(j.started, needsRepeat) {
-		p := cmd.proc
-		again := &command{proc: p, cause: cmd.cause, strategy: cmd.strategy, args: cmd.args, ignoreExit: cmd.ignoreExit}
-		switch info := p.infos[cmd.node]; {
-		case p.isDown():
-			j.add(p.rules.StartSequence, again)
+	for _, t := range matching(j.started, needsRepeat) {
+		switch info := t.proc.infos[t.node]; {
+		case t.proc.isDown():
+			t.returnToWaiting()
+			t.IsRetry = true
 		case info != nil && info.State == process.Stopping && info.EndsWithNode:
-			// The job waits for the end of the stop, and updateStart then chooses another node.
-			again.node = cmd.node
-			again.isOrderedHere = true
-			again.deadline = c.now.Add(info.stopTime() + orderMargin)
-			j.current = append(j.current, again)
+			// The ticket waits for the end of the stop, and updateStart then returns it to waiting.
+			t.isOrderedHere = true
+			t.deadline = c.now.Add(info.stopTime() + orderMargin)
 		default:
 			continue
 		}
-		j.started = without(j.started, cmd)
+		t.failedOn = nil
+		t.noteChangeCount()
+		j.started = without(j.started, t)
+		c.starter.recent = without(c.starter.recent, t)
+		c.starter.add(t)
 	}
 }
 
 // giveUpStart ends a start for which no node is left, and shows the process as FATAL with the reasons.
-func (c *Core) giveUpStart(j *job, cmd *command, rejected rejections) {
-	p := cmd.proc
+func (c *Core) giveUpStart(t *ticket, rejected rejections) {
+	p := t.proc
+	c.endTicket(t)
 	reason := noResource
-	if len(cmd.failedOn) == 0 {
+	if len(t.failedOn) == 0 {
 		c.log(Warn, "process %s: no resource available (%s)", p.ns, rejected)
 	} else if p.state == process.Fatal {
 		// The process is already FATAL with its own error, as in Supvisors. Only details are added.
 		reason = ""
 	} else {
-		reason = cmd.failedOn[len(cmd.failedOn)-1].reason
+		reason = t.failedOn[len(t.failedOn)-1].reason
 	}
-	if len(rejected) != 1 || len(cmd.failedOn) == 0 {
+	if len(rejected) != 1 || len(t.failedOn) == 0 {
 		reason += "; " + rejected.explain()
 	}
 	if reason != "" {
 		c.forceState(p, process.Fatal, reason)
 	}
 	// The start sequence continues when some node passes the takeover_check.
-	if cmd.hasTriedTakeoverCheck() && p.holdsUpSequence() {
-		c.deferRest(j)
+	if t.hasTriedTakeoverCheck() && p.holdsUpSequence() {
+		c.deferRest(t)
 		return
 	}
-	c.applyStartingFailure(j, cmd)
+	c.applyStartingFailure(t)
 }
 
 // triedFilter rejects the nodes on which the start has already failed, giving the reason for each failure.
-func triedFilter(cmd *command) filter {
+func triedFilter(t *ticket) filter {
 	return func(n *node) string {
-		if i := slices.IndexFunc(cmd.failedOn, func(r rejection) bool { return r.node == n }); i >= 0 {
-			return cmd.failedOn[i].reason
+		if i := slices.IndexFunc(t.failedOn, func(r rejection) bool { return r.node == n }); i >= 0 {
+			return t.failedOn[i].reason
 		}
 		return ""
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/rules"
 )
 
 // Saved is the serializable state of a Core, which the daemon hands to its new binary during an upgrade. Times
@@ -24,7 +23,8 @@ type Saved struct {
 	PrefersHubs       bool                    `json:"prefers_hubs,omitempty"`
 	Voters            []string                `json:"voters,omitempty"`
 	FollowDeadline    relativeTime            `json:"tell_by"`
-	HasNewCapacity    bool                    `json:"returned,omitempty"`
+	HasNewCapacity    bool                    `json:"returned,omitempty"` // Only releases up to 0.5 set it.
+	LeaseVoters       []string                `json:"lease_voters,omitempty"`
 	Nodes             []savedNode             `json:"nodes"`
 	Applications      []savedApplication      `json:"applications"`
 	Starter           savedSequencer          `json:"starter"`
@@ -98,14 +98,15 @@ type savedApplication struct {
 }
 
 type savedProcess struct {
-	Infos     map[string]*ProcessInfo `json:"infos"`
-	Assigned  string                  `json:"assigned,omitempty"`
-	Args      string                  `json:"args,omitempty"`
-	Heard     relativeTime            `json:"heard"`
-	Overtaken bool                    `json:"overtaken,omitempty"`
-	Overlap   relativeTime            `json:"overlap,omitempty"`
-	Downtime  downtime                `json:"downtime,omitzero"`
-	Failover  *savedFailover          `json:"failover,omitempty"`
+	Infos                map[string]*ProcessInfo `json:"infos"`
+	Assigned             string                  `json:"assigned,omitempty"`
+	Args                 string                  `json:"args,omitempty"`
+	Heard                relativeTime            `json:"heard"`
+	Overtaken            bool                    `json:"overtaken,omitempty"`
+	IsStoppingForRestart bool                    `json:"stopping_for_restart,omitempty"`
+	Overlap              relativeTime            `json:"overlap,omitempty"`
+	Downtime             downtime                `json:"downtime,omitzero"`
+	Failover             *savedFailover          `json:"failover,omitempty"`
 }
 
 type savedFailover struct {
@@ -114,61 +115,6 @@ type savedFailover struct {
 	IsSeekingNode bool         `json:"seeking_node,omitempty"`
 	Rounds        int          `json:"rounds,omitempty"`
 	Since         relativeTime `json:"since"`
-}
-
-type savedSequencer struct {
-	Planned map[int][]savedJob `json:"planned"`
-	Current []savedJob         `json:"current,omitempty"`
-}
-
-type savedJob struct {
-	Application string                 `json:"application"`
-	Planned     map[int][]savedCommand `json:"planned"`
-	Current     []savedCommand         `json:"current,omitempty"`
-	Started     []savedCommand         `json:"started,omitempty"`
-	Strategy    rules.StartingStrategy `json:"strategy"`
-	Spread      rules.Distribution     `json:"spread"`
-	Among       []string               `json:"among,omitempty"`
-	Refused     []savedRejection       `json:"refused,omitempty"`
-	StopAfter   bool                   `json:"stop_after,omitempty"`
-	Kept        bool                   `json:"kept,omitempty"` // Only releases up to 0.4 use Kept.
-	Urgent      bool                   `json:"urgent,omitempty"`
-	TriedSteps  []stepRun              `json:"tried_steps,omitempty"`
-	OnlyOn      string                 `json:"only_on,omitempty"`
-}
-
-type savedCommand struct {
-	Namespec   process.Namespec       `json:"namespec"`
-	Node       string                 `json:"node,omitempty"`
-	Cause      Cause                  `json:"cause"`
-	Strategy   rules.StartingStrategy `json:"strategy"`
-	IgnoreExit bool                   `json:"ignore_exit,omitempty"`
-	Args       string                 `json:"args,omitempty"`
-	Begun      bool                   `json:"begun,omitempty"`
-	Own        bool                   `json:"own,omitempty"`
-	Yields     bool                   `json:"yields,omitempty"`
-	Held       bool                   `json:"held,omitempty"`
-	Waiting    bool                   `json:"waiting,omitempty"`
-	Deadline   relativeTime           `json:"deadline"`
-	Failed     []savedRejection       `json:"failed,omitempty"`
-	OnlyOn     string                 `json:"only_on,omitempty"`
-	Prepares   bool                   `json:"prepares,omitempty"`
-}
-
-type savedRejection struct {
-	Node   string `json:"node"`
-	Why    string `json:"why"`
-	Shared bool   `json:"shared,omitempty"`
-}
-
-type savedRestart struct {
-	Application string                 `json:"application"`
-	Process     string                 `json:"process,omitempty"`
-	Cause       Cause                  `json:"cause"`
-	Strategy    rules.StartingStrategy `json:"strategy"`
-	Args        string                 `json:"args,omitempty"`
-	IsSequenced bool                   `json:"sequenced,omitempty"`
-	OnlyOn      string                 `json:"only_on,omitempty"`
 }
 
 type savedFailures struct {
@@ -180,11 +126,13 @@ type savedFailures struct {
 
 type savedLoss struct {
 	// Namespec has no process name if the entry is for the placeholder of an application.
-	Namespec process.Namespec `json:"namespec"`
-	At       relativeTime     `json:"at"`
-	Failed   bool             `json:"failed,omitempty"`
-	Owed     bool             `json:"owed,omitempty"`
-	Change   uint64           `json:"change,omitempty"`
+	Namespec      process.Namespec `json:"namespec"`
+	At            relativeTime     `json:"at"`
+	Failed        bool             `json:"failed,omitempty"`
+	Owed          bool             `json:"owed,omitempty"`
+	Change        uint64           `json:"change,omitempty"`
+	Ticket        *SharedTicket    `json:"ticket,omitempty"`
+	IsPendingStop bool             `json:"pending_stop,omitempty"`
 }
 
 // downReason returns the saved DownReason. Earlier releases saved none; an inactive node then counts as lost if
@@ -222,17 +170,6 @@ func mapSlice[T, S any](list []T, f func(T) S) []S {
 	return saved
 }
 
-func mapPlanned[T, S any](m map[int][]T, f func(T) S) map[int][]S {
-	if m == nil {
-		return nil
-	}
-	saved := make(map[int][]S, len(m))
-	for key, list := range m {
-		saved[key] = mapSlice(list, f)
-	}
-	return saved
-}
-
 // mapValues returns a new map with the results of applying f to each value.
 func mapValues[T, S any](m map[string]T, f func(T) S) map[string]S {
 	mapped := make(map[string]S, len(m))
@@ -249,10 +186,6 @@ func identifierOf(n *node) string {
 	return n.id.Identifier
 }
 
-func saveRejection(r rejection) savedRejection {
-	return savedRejection{Node: identifierOf(r.node), Why: r.reason, Shared: r.hasSharedHost}
-}
-
 func namespecOf(p *proc) process.Namespec   { return p.ns }
 func applicationName(a *application) string { return a.name }
 
@@ -264,41 +197,6 @@ func (c *Core) Save(now time.Time) Saved {
 		}
 		d := t.Sub(now)
 		return &d
-	}
-	command := func(cmd *command) savedCommand {
-		return savedCommand{
-			Namespec:   cmd.proc.ns,
-			Node:       identifierOf(cmd.node),
-			Cause:      cmd.cause,
-			Strategy:   cmd.strategy,
-			OnlyOn:     cmd.onlyOn,
-			Prepares:   cmd.isPreparation,
-			IgnoreExit: cmd.ignoreExit,
-			Args:       cmd.args,
-			Begun:      cmd.hasStarted,
-			Own:        cmd.isOrderedHere,
-			Yields:     cmd.respectsLock,
-			Held:       cmd.waitsForLock,
-			Waiting:    cmd.isQueued,
-			Deadline:   since(cmd.deadline),
-			Failed:     mapSlice(cmd.failedOn, saveRejection),
-		}
-	}
-	job := func(j *job) savedJob {
-		return savedJob{
-			Application: j.app.name,
-			Planned:     mapPlanned(j.planned, command),
-			Current:     mapSlice(j.current, command),
-			Started:     mapSlice(j.started, command),
-			Strategy:    j.strategy,
-			Spread:      j.distribution,
-			Among:       mapSlice(j.chosenNodes, identifierOf),
-			Refused:     mapSlice(j.rejected, saveRejection),
-			StopAfter:   j.stopAfter,
-			Urgent:      j.isUrgent,
-			TriedSteps:  slices.Clone(j.triedSteps),
-			OnlyOn:      j.onlyOn,
-		}
 	}
 	s := Saved{
 		Now:               since(c.now),
@@ -315,17 +213,10 @@ func (c *Core) Save(now time.Time) Saved {
 		Voters:            mapSlice(c.voters, identifierOf),
 		FollowDeadline:    since(c.followDeadline),
 		GroupStops:        mapValues(c.groupStops, since),
-		HasNewCapacity:    c.hasNewCapacity,
+		LeaseVoters:       c.leaseVoters,
 		Conciliated:       mapSlice(c.conciliated, namespecOf),
 		ConciliatedAt:     since(c.conciliatedAt),
-		Starter: savedSequencer{
-			Planned: mapPlanned(c.starter.planned, job),
-			Current: mapSlice(c.starter.current, job),
-		},
-		Stopper: savedSequencer{
-			Planned: mapPlanned(c.stopper.planned, job),
-			Current: mapSlice(c.stopper.current, job),
-		},
+		Stopper:           c.stopper.save(since),
 		Failures: savedFailures{
 			Stop:      mapSlice(c.failures.stop, applicationName),
 			Restart:   mapSlice(c.failures.restart, applicationName),
@@ -334,29 +225,17 @@ func (c *Core) Save(now time.Time) Saved {
 		},
 		Lost: mapSlice(c.lost, func(l loss) savedLoss {
 			return savedLoss{
-				Namespec: l.proc.ns,
-				At:       since(l.at),
-				Failed:   l.hasFailed,
-				Owed:     l.isPendingStart,
-				Change:   l.obsoleteAfter,
-			}
-		}),
-		AfterStop: mapSlice(c.afterStop, func(r restart) savedRestart {
-			name := ""
-			if r.proc != nil {
-				name = r.proc.ns.Process
-			}
-			return savedRestart{
-				Application: r.app.name,
-				Process:     name,
-				Cause:       r.cause,
-				Strategy:    r.strategy,
-				Args:        r.args,
-				IsSequenced: r.isSequenced,
-				OnlyOn:      r.onlyOn,
+				Namespec:      l.proc.ns,
+				At:            since(l.at),
+				Failed:        l.hasFailed,
+				Owed:          l.isPendingStart,
+				Change:        l.obsoleteAfter,
+				Ticket:        l.ticket,
+				IsPendingStop: l.isPendingStop,
 			}
 		}),
 	}
+	s.Starter, s.AfterStop = c.starter.save(since)
 	s.Replicas = c.replicas.save()
 	s.RestoredFrozen = slices.Clone(c.restoredFrozen)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.cfg.Clock.Latest(), ReviewAt: since(c.records.reviewAt)}
@@ -407,13 +286,14 @@ func (c *Core) Save(now time.Time) Saved {
 				infos[n.id.Identifier] = info
 			}
 			saved := savedProcess{
-				Infos:     infos,
-				Assigned:  identifierOf(p.assigned),
-				Args:      p.args,
-				Heard:     since(p.updatedAt),
-				Downtime:  p.downtime,
-				Overtaken: p.hasJobFromBeforeLoss,
-				Overlap:   since(p.overlapSince),
+				Infos:                infos,
+				Assigned:             identifierOf(p.assigned),
+				Args:                 p.args,
+				Heard:                since(p.updatedAt),
+				Downtime:             p.downtime,
+				Overtaken:            p.frozen != nil && p.ticket != nil && !p.ticket.OverridesFreeze,
+				IsStoppingForRestart: p.isStoppingForRestart,
+				Overlap:              since(p.overlapSince),
 			}
 			if f := p.failover; f.failedOn != nil {
 				saved.Failover = &savedFailover{

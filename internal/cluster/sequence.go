@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -61,80 +62,61 @@ func (c *Core) requestSequence(r RunSequence, cause Cause) (*pendingRequest, any
 	if err != nil {
 		return nil, nil, err
 	}
-	if r.Mode == SequenceComplete {
-		run.limitToCompletion(c.View().Application(app.name))
-	}
 	c.planSequence(run, r.Strategy, cause)
 	c.runJobs()
 	if !r.Wait {
 		return nil, SequenceResult{}, nil
 	}
-	pending := c.waitForJobs([]*application{app}, func() (any, error) { return c.sequenceResult(run), nil })
-	haveJobsEnded := pending.done
-	pending.done = func() bool { return haveJobsEnded() && !slices.ContainsFunc(run.members, c.isAboutToRun) }
-	return pending, nil, nil
-}
-
-// planSequence plans the stops of a request, and the starts that follow them. A plain start also has a stop job if one
-// of its processes is still STOPPING.
-func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, cause Cause) {
-	members := matching(run.members, func(m *sequenceMember) bool { return !m.isLeftOut })
-	for _, m := range members {
-		if run.stops() || m.proc.state == process.Stopping {
-			c.stopProcess(m.proc, nil, false, cause)
-		}
-	}
+	procs := run.procs()
 	if !run.starts() {
-		return
+		procs = matching(procs, (*proc).hasWithdrawnOrder)
 	}
-	var starts []restart
-	for _, m := range members {
-		c.recordProcessRequest([]*proc{m.proc}, IntentRun, cause)
-		starts = append(starts, restart{
-			app:         run.app,
-			proc:        m.proc,
-			cause:       cause,
-			strategy:    strategy,
-			args:        m.target.ExtraArgs,
-			isSequenced: true,
-			onlyOn:      m.target.Node,
-		})
-	}
-	if c.stopper.jobOf(run.app) != nil {
-		c.afterStop = append(c.afterStop, starts...)
-		return
-	}
-	c.planSequencedStarts(starts)
+	return &pendingRequest{
+		done:   func() bool { return !isWorkingOn(app, procs) && !slices.ContainsFunc(run.members, c.isAboutToRun) },
+		result: func() (any, error) { return c.sequenceResult(run), nil },
+	}, nil, nil
 }
 
-// planSequencedStarts plans starts of one application. They join the application's start job if it has one.
-func (c *Core) planSequencedStarts(starts []restart) {
-	if len(starts) == 0 {
+// planSequence plans the stops of a request, and the starts that follow them.
+func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, cause Cause) {
+	procs := run.procs()
+	if !run.starts() {
+		named := matching(procs, func(p *proc) bool { return len(p.running) > 0 || c.isBeingStarted(p) })
+		c.recordProcessRequest(named, IntentStop, cause)
+		for _, p := range named {
+			c.stopProcess(p, nil, false, cause)
+		}
+		c.withdrawStarts(named, cause)
 		return
 	}
-	first := starts[0]
-	c.assignNumbered(first.app)
-	j := &job{app: first.app, strategy: first.strategy, planned: map[int][]*command{}, isUrgent: true}
-	for _, start := range starts {
-		cmd := j.planProcess(start.proc, start.proc.rules.StartSequence, start.cause)
-		cmd.args = start.args
-		cmd.onlyOn = start.onlyOn
-		if start.onlyOn != "" && j.app.staysTogether() {
-			j.onlyOn = start.onlyOn // The processes that the rules place must follow to the same host.
+	kind := plan.Group
+	if run.mode == SequenceComplete {
+		kind = chooseCompletion(c.describeApplication(run.app))
+	}
+	for _, m := range run.members {
+		p := m.proc
+		m.ticket = newTicket(p, kind, cause)
+		m.ticket.strategy = strategy
+		m.ticket.args = m.target.ExtraArgs
+		m.ticket.OnlyOn = m.target.Node
+		m.ticket.IsRepair = run.stops() && m.wasUp
+		m.ticket.IsResumed = run.mode == SequenceComplete
+		if kind == plan.Group || !c.isDone(p) {
+			c.recordProcessRequest([]*proc{p}, IntentRun, cause)
+		}
+		if run.stops() {
+			c.stopProcess(p, nil, false, cause)
 		}
 	}
-	j.awaitPredecessors(first.cause)
-	existing := c.starter.jobOf(j.app)
-	if existing == nil {
-		c.starter.plan(j.app.rules.StartSequence, j)
-		return
+	c.issueAfterStop(mapSlice(run.members, func(m *sequenceMember) *ticket { return m.ticket })...)
+}
+
+// chooseCompletion returns the kind of the tickets for SequenceComplete. An application that is down repeats its steps.
+func chooseCompletion(app *plan.Application) plan.Kind {
+	if slices.ContainsFunc(app.Processes, func(p *plan.Process) bool { return !p.IsScheduled && len(p.UpOn) > 0 }) {
+		return plan.Complete
 	}
-	if existing.stopAfter {
-		return // A required process has just failed, and its strategy is about to stop the application.
-	}
-	for cmd := range j.commands() {
-		existing.add(cmd.proc.rules.StartSequence, cmd)
-	}
+	return plan.Group
 }
 
 // isAboutToRun reports whether a process is STARTING and all its dependencies are met. A process can still be STARTING

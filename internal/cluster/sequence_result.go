@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -89,7 +90,7 @@ func (c *Core) startOutcomes(run *sequenceRun) []SequenceOutcome {
 	}
 	for i, m := range members {
 		if outcomes[i].Status == SequenceHalted {
-			outcomes[i].Reason = c.explainHalt(m.proc, failed)
+			outcomes[i].Reason = explainHalt(m.ticket.verdict, failed)
 		}
 	}
 	return outcomes
@@ -102,7 +103,7 @@ func (c *Core) startOutcome(run *sequenceRun, m *sequenceMember) SequenceOutcome
 	isReady := p.state == process.Running && !mustExit
 	outcome := SequenceOutcome{Process: p.ns, Status: SequenceFailed}
 	switch info := p.infos[n]; {
-	case m.stillCounts, isReady && run.isSameRun(p):
+	case n == nil && m.ticket.verdict.Reason == plan.Finished, isReady && run.isSameRun(p):
 		outcome.Status = SequenceUnneeded
 	case isReady:
 		outcome.Status = SequenceSucceeded
@@ -126,18 +127,19 @@ func (c *Core) startOutcome(run *sequenceRun, m *sequenceMember) SequenceOutcome
 	return outcome
 }
 
-// explainHalt says why a process is down although its own start has not failed. failed is the first required target
-// that has failed, or nil.
-func (c *Core) explainHalt(p, failed *proc) string {
-	for _, q := range p.app.procs {
-		isEarlier := q.rules.StartSequence < p.rules.StartSequence
-		if failed == nil && isEarlier && q.holdsUpSequence() && q.hasFailed() {
-			failed = q
-		}
+// explainHalt says why a process is down although its own start has not failed. v is the last verdict for its ticket.
+// failed is the first required target that has failed, or nil; its strategy may have stopped the process again.
+func explainHalt(v plan.Verdict, failed *proc) string {
+	const halted = "the start sequence has halted at the required program "
+	switch {
+	case v.Reason == plan.Halted:
+		return halted + v.Blocker.Name.String()
+	case v.Remedy() != "":
+		return v.String() + "; " + v.Remedy()
+	case v.Act == plan.Withdraw:
+		return v.String()
+	case failed != nil:
+		return halted + failed.ns.String()
 	}
-	step := cmp.Or(failed, c.blockerOf(p))
-	if step == nil {
-		return "the start sequence was interrupted"
-	}
-	return "the start sequence has halted at the required program " + step.ns.String()
+	return "the start sequence was interrupted"
 }

@@ -22,10 +22,8 @@ type sequenceRun struct {
 type sequenceMember struct {
 	target SequenceTarget
 	proc   *proc
-	// isLeftOut is true if the request does not touch the process.
-	isLeftOut bool
-	// stillCounts is true for a step that is left out because it has finished.
-	stillCounts bool
+	// ticket is nil if the request starts nothing.
+	ticket *ticket
 
 	// The remaining fields describe the process before the request.
 	wasUp    bool
@@ -67,14 +65,8 @@ func (c *Core) newSequenceRun(app *application, r RunSequence) (*sequenceRun, er
 func (r *sequenceRun) stops() bool  { return r.mode == SequenceStop || r.mode == SequenceRestart }
 func (r *sequenceRun) starts() bool { return r.mode != SequenceStop }
 
-// limitToCompletion marks the members that SequenceComplete leaves out.
-func (r *sequenceRun) limitToCompletion(app *ApplicationView) {
-	completion := app.Completion(mapSlice(r.members, func(m *sequenceMember) process.Namespec { return m.proc.ns }))
-	for _, m := range r.members {
-		p := app.Process(m.proc.ns.Process)
-		m.stillCounts = completion.StillCounts(p)
-		m.isLeftOut = m.stillCounts || completion.BlockerOf(p) != nil
-	}
+func (r *sequenceRun) procs() []*proc {
+	return mapSlice(r.members, func(m *sequenceMember) *proc { return m.proc })
 }
 
 // lastAttempt returns the node of the latest start since the request began, or nil if no node has reported one.

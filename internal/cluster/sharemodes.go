@@ -16,6 +16,8 @@ func (c *Core) shareModes() {
 	m.Stopping = c.stopper.isBusy()
 	m.Lost = c.lostNames()
 	m.PendingStarts = c.pendingStartNames()
+	m.Tickets = c.publishTickets()
+	m.PendingStops = c.pendingStopNames()
 	m.Jobs = c.jobNames()
 	if !c.mayHoldObservations() || !m.hasDecisionsOf(&c.sharedModes) {
 		c.publishModes()

@@ -68,7 +68,7 @@ func (c *Core) processDelta(info *ProcessInfo) Delta {
 // application moves once the node is gone.
 func (c *Core) waitsForNode(p *proc) bool {
 	ends := func(n *node) bool { return n.shutdown != nil && n.state == InstanceRunning }
-	if j := c.starter.jobOf(p.app); j != nil && j.staysTogether() && slices.ContainsFunc(j.chosenNodes, ends) {
+	if j := p.app.startJob; j != nil && j.home != nil && slices.ContainsFunc(j.home.nodes, ends) {
 		return true
 	}
 	return slices.ContainsFunc(p.app.procs, func(q *proc) bool {

@@ -2,370 +2,250 @@ package cluster
 
 import (
 	"slices"
-	"time"
 
-	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/rules"
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 )
 
-// startApplications plans the starts of the state DISTRIBUTION. As in Supvisors, it runs the whole sequence of the
-// applications with a start_sequence that have never run or lack a process. It also completes those that a lost Master
-// has only partly started. Of all other applications, it starts the due processes.
-func (c *Core) startApplications() {
-	for _, app := range c.apps {
-		hasJob := c.hasJob(app) || c.hasJobOnPeer(app)
-		needsSequence := !hasJob && c.needsDistribution(app) && !c.isLeftToStrategy(app)
-		if needsSequence && !c.yieldsToRestart(app) {
-			cause := Cause{Kind: BySequence}
-			procs := slices.DeleteFunc(c.processesToStart(app, cause), c.isFailedOptionalStep)
-			c.planStartOf(app, procs, app.rules.StartingStrategy, cause)
-			clearDue(app.sequencedProcs())
-			continue
+// This file carries out the verdicts of plan.Decide for the tickets of the local node. It has the only code that orders
+// the start of a process that is not a replica.
+
+// advanceStarts carries out one round of verdicts. It reports whether anything has changed, so that another round may
+// have other verdicts.
+func (c *Core) advanceStarts() (hasChanged bool) {
+	for _, j := range c.starter.jobs {
+		if j.app.stopJob == nil {
+			j.endWaitForStop()
 		}
-		if needsSequence || c.hasInterruptedSequence(app) {
-			for _, p := range app.procs {
-				c.markDue(p)
+	}
+	needsVerdict := func(t *ticket) bool { return !t.IsUnderWay || c.describeProcess(t.proc).Want == plan.WantStop }
+	if c.starter.has(needsVerdict) {
+		for _, v := range c.decide() {
+			if t := c.find(v.Process.Name).ticket; t != nil && t.isJudged {
+				hasChanged = c.obeyVerdict(t, v) || hasChanged
 			}
 		}
-		c.planDueStarts(app)
+	}
+	return c.finishStartJobs() || hasChanged
+}
+
+func (j *startJob) endWaitForStop() {
+	for _, t := range j.tickets {
+		if t.AwaitsStop {
+			t.AwaitsStop = false
+			t.noteChangeCount()
+		}
 	}
 }
 
-func (c *Core) needsDistribution(app *application) bool {
-	if app.rules.StartSequence <= 0 {
-		return false
+// obeyVerdict carries out the verdict for a ticket, and reports whether that may change other verdicts.
+func (c *Core) obeyVerdict(t *ticket, v plan.Verdict) (hasChanged bool) {
+	t.verdict = v
+	if v.Act == plan.Withdraw {
+		return c.withdrawTicket(t)
 	}
-	isHalfStarted := c.hasInterruptedSequence(app) && slices.ContainsFunc(app.sequencedProcs(), (*proc).neverStarted)
-	return app.neverStarted() || app.major || app.minor || isHalfStarted
-}
-
-// isLeftToStrategy reports whether the failure strategies of an application are responsible for its failure. An
-// election must neither act before those strategies nor undo their effect.
-func (c *Core) isLeftToStrategy(app *application) bool {
-	if app.neverStarted() {
-		return false
-	}
-	lost := matching(app.procs, func(p *proc) bool { return p.isDown() && p.lostWithNode() })
-	failed := matching(app.sequencedProcs(), func(p *proc) bool { return p.isDown() && c.hasFailedByItself(p) })
+	t.standing = standingAdmitted
 	switch {
-	case c.awaitsStrategy(app):
+	case v.IsDormant:
+		t.standing = standingDormant
+	case v.Act == plan.Follow:
+		t.beginSequence()
+		t.isOrderedHere = t.IsResumed
+		c.followRun(t)
 		return true
-	case len(lost)+len(failed) == 0:
-		return false
-	case c.isStoppedByStrategy(app):
-		return true
-	}
-	// A failed service gets one more try, but a failed step, such as a migration, waits for a user.
-	haltsSequence := func(p *proc) bool { return p.isStep() && p.holdsUpSequence() }
-	return len(lost) == 0 && slices.ContainsFunc(failed, haltsSequence)
-}
-
-// isFailedOptionalStep reports whether a step has failed without halting its sequence.
-func (c *Core) isFailedOptionalStep(p *proc) bool {
-	return p.isStep() && !p.holdsUpSequence() && p.isDown() && c.hasFailedByItself(p)
-}
-
-// hasInterruptedSequence reports whether an election has interrupted an automatic start of the application.
-func (c *Core) hasInterruptedSequence(app *application) bool {
-	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.placeholder })
-}
-
-// planProcess adds the start of a process at a position of the job, and returns the command.
-func (j *job) planProcess(p *proc, position int, cause Cause) *command {
-	cmd := &command{proc: p, cause: cause, strategy: j.strategy, args: p.args, ignoreExit: p.rules.StartSequence <= 0}
-	j.planned[position] = append(j.planned[position], cmd)
-	return cmd
-}
-
-// awaitPredecessors makes a job with planned starts wait for the earlier processes of the sequence that are still
-// starting or have yet to exit.
-func (j *job) awaitPredecessors(cause Cause) {
-	last := firstKey(j.planned, false)
-	for _, p := range j.app.sequencedProcs() {
-		hasFinishedStart := p.state == process.Running && !p.rules.WaitExit
-		isOnItsWay := p.state.IsRunning() && !hasFinishedStart
-		if isOnItsWay && p.rules.StartSequence < last {
-			j.planProcess(p, p.rules.StartSequence, cause)
-		}
-	}
-}
-
-// planStart plans the start sequence of an application.
-func (c *Core) planStart(app *application, strategy rules.StartingStrategy, cause Cause) {
-	c.planStartOf(app, c.processesToStart(app, cause), strategy, cause)
-}
-
-// planStartOf is like planStart for some processes of the start sequence.
-func (c *Core) planStartOf(app *application, procs []*proc, strategy rules.StartingStrategy, cause Cause) {
-	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: cause.Kind.isUrgent()}
-	for _, p := range procs {
-		j.planProcess(p, p.rules.StartSequence, cause)
-	}
-	c.planRepeatedSteps(j, cause)
-	if len(j.planned) == 0 {
-		if len(app.sequencedProcs()) == 0 {
-			c.log(Warn, "application %s has nothing in its start sequence", app.name)
-		}
-		return
-	}
-	c.assignNumbered(app)
-	c.starter.plan(app.rules.StartSequence, j)
-}
-
-// startApplication plans the start of an application that is stopped.
-func (c *Core) startApplication(app *application, strategy rules.StartingStrategy, cause Cause) {
-	if stateOf(app.services()) == ApplicationStopped {
-		c.planStart(app, strategy, cause)
-	}
-}
-
-// startProcess plans the start of one process, and adds it to the application's job if there is one. The job
-// waits for the exit of a wait_exit program only if the cause is urgent.
-func (c *Core) startProcess(p *proc, strategy rules.StartingStrategy, args string, cause Cause) {
-	if !p.state.IsStopped() {
-		return
-	}
-	c.assignNumbered(p.app)
-	cmd := &command{proc: p, cause: cause, strategy: strategy, ignoreExit: !cause.Kind.isUrgent(), args: args}
-	if j := c.starter.jobOf(p.app); j != nil {
-		j.add(p.rules.StartSequence, cmd)
-		return
-	}
-	j := &job{
-		app:      p.app,
-		strategy: strategy,
-		planned:  map[int][]*command{p.rules.StartSequence: {cmd}},
-		isUrgent: cause.Kind.isUrgent(),
-	}
-	c.starter.plan(p.app.rules.StartSequence, j)
-}
-
-// isUrgent reports whether a start with this cause restores a process that was running before.
-func (w CauseKind) isUrgent() bool { return w == ByFailure || w == ByConflict || w == ByDrain }
-
-// startGroup places and starts the processes of one sequence number. Each start adds to the load that the next
-// placement sees, so commands with a reserved node go first.
-func (c *Core) startGroup(j *job, group []*command) {
-	reserved := matching(group, func(cmd *command) bool { return cmd.node != nil })
-	for _, cmd := range append(reserved, matching(group, func(cmd *command) bool { return cmd.node == nil })...) {
-		p := cmd.proc
-		// The process is already up. The rest of the sequence must still wait until it is ready.
-		if p.state.IsRunning() {
-			cmd.node = p.leadingCopy()
-			j.recordStepRun(cmd)
-			j.current = append(j.current, cmd)
-			c.updateStart(j, cmd)
-			continue
-		}
-		j.recordStepRun(cmd)
-		obeysUserStop := cmd.cause.Kind != ByRequest && !cmd.isPreparation
-		staysStopped := obeysUserStop && c.isStoppedByUser(p)
-		if p.state == process.Stopping || staysStopped {
-			continue
-		}
-		if cmd.isBlockedByFreeze() {
-			c.postponeFrozenStart(j, p)
-			continue
-		}
-		if cmd.node == nil && !j.staysTogether() {
-			cmd.node = c.updatedNode(cmd)
-		}
-		n, rejected := c.placeStart(j, cmd)
-		if c.isNeedlessPreparation(cmd, n) {
-			continue
-		}
-		if n != nil && c.awaitsPreparation(j, cmd, n) {
-			continue
-		}
-		if n != nil && !c.acquireOrderSlot(cmd, n) {
-			cmd.node = n
-			j.current = append(j.current, cmd)
-			continue
-		}
-		if c.onPlaced != nil {
-			c.onPlaced(j, cmd, n, rejected)
-		}
-		if n == nil {
-			c.giveUpStart(j, cmd, rejected)
-			continue
-		}
-		cmd.node = n
-		cmd.isOrderedHere = true
-		j.recordStepRun(cmd)
-		j.current = append(j.current, cmd)
-		c.sendOrder(n, Order{
-			Action:    StartProcess,
-			Epoch:     n.epoch,
-			Namespec:  p.ns,
-			ExtraArgs: cmd.args,
-			Until:     c.self.monotonicAt(cmd.deadline),
-			Cause:     cmd.cause,
-			Strategy:  cmd.strategy,
-			Moved:     p.lostWithNode(),
-		})
-	}
-}
-
-// updateStart advances a start command after its process has changed, and reports whether the start has failed.
-func (c *Core) updateStart(j *job, cmd *command) (failed bool) {
-	cmd.followOwner()
-	info := cmd.proc.infos[cmd.node]
-	cmd.hasStarted = true
-	cmd.isQueued = false
-	switch info.State {
-	case process.Starting, process.Backoff:
-		cmd.deadline = c.now.Add(info.startTime() + orderMargin)
-		if info.WaitsForOthers {
-			cmd.deadline = c.exitDeadline()
-		}
-		if cmd.proc.waitsForLease(cmd.node) {
-			cmd.deadline = noDeadline
-		}
-		return false
-	case process.Running:
-		if cmd.proc.rules.WaitExit && !cmd.ignoreExit {
-			cmd.deadline = c.exitDeadline()
+	case v.Act == plan.Start:
+		// A follower that is shutting down leaves its retries pending, so that the remaining nodes take them over.
+		if t.IsRetry && c.self.shutdown != nil && !c.isMaster() {
 			return false
 		}
-	case process.Exited:
-		failed = !cmd.proc.rules.WaitExit || !info.Expected
-	case process.Stopping:
-		// The node is shutting down. Wait for STOPPED before retrying elsewhere, so that the process never runs
-		// twice.
-		if info.EndsWithNode {
-			cmd.deadline = c.now.Add(info.stopTime() + orderMargin)
-			return false
-		}
-		failed = true
-	default:
-		if info.EndsWithNode || info.State == process.Fatal {
-			c.retryOnOtherNode(j, cmd, info.failureReason())
-			return true
-		}
-		failed = true
+		t.beginSequence()
+		c.launch(t, v.Obstacles)
+		return !t.IsUnderWay || t.proc.ticket != t
+	case v.Reason == plan.NeedsStep:
+		c.issueSteps(t, v.Steps)
+		return true
+	case v.IsUnwatched:
+		return c.watchBlocker(t, c.find(v.Blocker.Name))
 	}
-	j.current = without(j.current, cmd)
-	if failed {
-		c.log(Warn, "process %s did not start on %s: it is %s", cmd.proc.ns, cmd.node, info.State)
-		c.applyStartingFailure(j, cmd)
-	} else {
-		j.started = append(j.started, cmd)
-		c.watchForDoubleStart(cmd)
-	}
-	return failed
-}
-
-// exitDeadline returns the deadline for a start that waits for a wait_exit program or for dependencies.
-func (c *Core) exitDeadline() time.Time {
-	if c.cfg.WaitExitLimit > 0 {
-		return c.now.Add(c.cfg.WaitExitLimit)
-	}
-	return noDeadline
-}
-
-// abortBlockedStarts ends the start commands that wait for a dependency which cannot become ready, unless that
-// dependency is being started right now. A start that is only planned does not help, because it may come after
-// the waiting command. Commands in a dependency cycle end too; such a cycle can span nodes, so no single
-// configuration reveals it. The processes themselves keep waiting on their nodes.
-func (c *Core) abortBlockedStarts() {
-	var ordered map[string]bool
-	for _, j := range c.starter.current {
-		for _, cmd := range matching(j.current, func(cmd *command) bool { return cmd.waitingInfo() != nil }) {
-			// Collect the current starts once, before any command is removed.
-			if ordered == nil {
-				ordered = map[string]bool{}
-				c.starter.eachCurrent(func(cmd *command) { ordered[cmd.proc.ns.String()] = true })
-			}
-			if info := cmd.waitingInfo(); info.BlockedBy != "" && !ordered[info.BlockedBy] {
-				c.endWait(j, cmd, info.BlockedBy)
-			} else if c.hasWaitCycle(cmd.proc, map[*proc]bool{}) {
-				c.endWait(j, cmd, info.Waiting+", which is a dependency cycle")
-			}
-		}
-	}
-}
-
-// hasWaitCycle reports whether p waits, directly or indirectly, for processes that wait for each other. The map
-// seen holds the visited processes, with the value true for those on the current search path.
-func (c *Core) hasWaitCycle(p *proc, seen map[*proc]bool) bool {
-	if above, known := seen[p]; known {
-		return above
-	}
-	seen[p] = true
-	for _, info := range p.infos {
-		if info.State != process.Starting || !info.WaitsForOthers {
-			continue
-		}
-		for _, name := range info.Awaited.Names() {
-			if next := c.find(process.ParseNamespec(name)); next != nil && c.hasWaitCycle(next, seen) {
-				return true
-			}
-		}
-	}
-	seen[p] = false
 	return false
 }
 
-// waitingInfo returns the status of the command's process if that process is waiting for a dependency, a lease
-// or an address. Otherwise it returns nil.
-func (cmd *command) waitingInfo() *ProcessInfo {
-	if !cmd.hasStarted {
-		return nil
+// beginSequence marks the tickets that belong to the sequence of t, which now has its turn among the applications.
+func (t *ticket) beginSequence() {
+	if t.HasBegun {
+		return
 	}
-	if info := cmd.proc.infos[cmd.node]; info != nil && info.WaitsForOthers {
-		return info
+	for _, other := range t.proc.app.startJob.tickets {
+		isWaiting := other.standing != standingDormant && !other.AwaitsStop
+		other.HasBegun = other.HasBegun || other == t || isWaiting && other.BeginsWith(&t.Ticket)
 	}
-	return nil
 }
 
-// endWait ends a start command whose process keeps waiting on its node. The process keeps its real state and is
-// not forced to FATAL.
-func (c *Core) endWait(j *job, cmd *command, missing string) {
-	c.log(Warn, "process %s on %s waits for %s", cmd.proc.ns, cmd.node, missing)
-	j.current = without(j.current, cmd)
-	p := cmd.proc
-	// The strategy STOP still applies if a dependency fails: it stops the waiting process too.
-	isStopped := p.rules.StartingFailure == rules.StartingFailureStop && p.infos[cmd.node].Awaited != ""
-	switch {
-	case !p.holdsUpSequence():
-	case isStopped:
-		c.applyStartingFailure(j, cmd)
+// followRun makes a ticket wait for the run that its process has already.
+func (c *Core) followRun(t *ticket) {
+	t.node = t.proc.leadingCopy()
+	t.IsUnderWay = true
+	c.updateStart(t)
+}
+
+// watchBlocker issues a ticket for a process that is starting without one, and for which t has to wait. It reports
+// whether it did.
+func (c *Core) watchBlocker(t *ticket, blocker *proc) bool {
+	if !blocker.state.IsRunning() || blocker.ticket != nil && blocker.ticket.IsUnderWay {
+		return false
+	}
+	watch := newTicket(blocker, plan.Step, t.cause)
+	watch.OverridesStop = c.isStoppedByUser(blocker)
+	watch.HasBegun = true
+	watch.standing = standingAdmitted
+	c.starter.add(watch)
+	c.followRun(watch)
+	return true
+}
+
+// issueSteps issues the tickets for the steps that have to run before t.
+func (c *Core) issueSteps(t *ticket, runs []plan.StepRun) {
+	for _, run := range runs {
+		step := newTicket(c.find(run.Step.Name), plan.Step, t.cause)
+		step.HasBegun = true
+		if run.Node != nil {
+			step.limitedTo = run.Node.Nick
+		}
+		t.proc.app.startJob.noteTried(step.proc)
+		c.issue(step)
+	}
+}
+
+// launch chooses a node for a ticket whose verdict is Start, and orders the start unless that node has an obstacle.
+func (c *Core) launch(t *ticket, obstacles []plan.Obstacle) {
+	reserved := t.node
+	n, rejected := c.placeStart(t, obstacles)
+	if barrier := findObstacle(obstacles, reserved); n != nil && barrier.Reason == plan.StepFailed {
+		c.log(Warn, "application %s: the required step %s has failed on %s, so the waiting processes start on other hosts",
+			t.proc.app.name, barrier.Step.Name, reserved)
+	}
+	t.node = n
+	switch obstacle := findObstacle(obstacles, n); {
+	case obstacle.Reason == plan.Finished, n == nil && t.IsRepeat && !c.hasFailedOnRunningNode(t):
+		t.proc.app.startJob.noteTried(t.proc)
+		c.endTicket(t)
+	case obstacle.Reason != plan.None:
+		// The node stays reserved, and the next verdict names the step that the ticket waits for.
+	case n == nil:
+		c.reportPlacement(t, rejected)
+		c.giveUpStart(t, rejected)
 	default:
-		c.log(Warn, "application %s: start aborted, %s is required and is not ready; the start continues when that "+
-			"process is ready", j.app.name, p.ns)
-		c.deferRest(j)
+		c.orderStart(t, rejected)
 	}
 }
 
-// applyStartingFailure applies the starting_failure_strategy of a required process to the rest of its job.
-func (c *Core) applyStartingFailure(j *job, cmd *command) {
-	p := cmd.proc
-	if !p.rules.Required {
-		return
+// findObstacle returns the obstacle of a node, or the zero value. n may be nil.
+func findObstacle(obstacles []plan.Obstacle, n *node) plan.Obstacle {
+	if i := slices.IndexFunc(obstacles, func(o plan.Obstacle) bool { return o.Node.ID == identifierOf(n) }); i >= 0 {
+		return obstacles[i]
 	}
-	if cmd.isPreparation && p.holdsUpSequence() && c.canDivertFailovers(j, p) {
-		c.divertFailovers(j, p)
-		return
-	}
-	strategy := p.rules.StartingFailure
-	// If a repeated step fails and no process waits for that step, the running application must not stop.
-	if strategy == rules.StartingFailureStop && cmd.isPreparation && j.onlyRepeatsSteps() {
-		strategy = rules.StartingFailureAbort
-	}
-	switch strategy {
-	case rules.StartingFailureAbort:
-		c.log(Warn, "application %s: start aborted, %s is required and did not start", j.app.name, p.ns)
-		j.planned = map[int][]*command{}
-	case rules.StartingFailureStop:
-		c.log(Warn, "application %s: stop requested, %s is required and did not start", j.app.name, p.ns)
-		j.planned = map[int][]*command{}
-		j.stopAfter = true
+	return plan.Obstacle{}
+}
+
+func (c *Core) hasFailedOnRunningNode(t *ticket) bool {
+	return slices.ContainsFunc(t.failedOn, func(r rejection) bool { return c.runningFilter(r.node) == "" })
+}
+
+func (c *Core) reportPlacement(t *ticket, rejected rejections) {
+	if c.onPlaced != nil {
+		c.onPlaced(t, rejected)
 	}
 }
 
-// finishStartJob stops the application if starting_failure_strategy STOP was triggered during the job.
-func (c *Core) finishStartJob(j *job) {
-	if j.stopAfter {
-		c.stopApplication(j.app, true, Cause{Kind: ByFailure})
+// orderStart sends the order of a ticket to its node, or queues it until that node has a free order slot.
+func (c *Core) orderStart(t *ticket, rejected rejections) {
+	hasSlot := c.acquireOrderSlot(&t.delivery)
+	t.IsUnderWay = true
+	if !hasSlot {
+		return
 	}
+	c.reportPlacement(t, rejected)
+	t.isOrderedHere = true
+	t.IsInterrupted = false
+	t.noteChangeCount()
+	c.sendOrder(t.node, Order{
+		Action:    StartProcess,
+		Epoch:     t.node.epoch,
+		Namespec:  t.Process,
+		ExtraArgs: t.args,
+		Until:     c.self.monotonicAt(t.deadline),
+		Cause:     t.cause,
+		Strategy:  t.strategy,
+		Moved:     t.proc.lostWithNode(),
+	})
+}
+
+// withdrawTicket carries out the verdict Withdraw, and reports whether the ticket has ended.
+func (c *Core) withdrawTicket(t *ticket) (hasEnded bool) {
+	p := t.proc
+	if t.isOrdered() && !t.hasStarted {
+		t.isWithdrawn = true // The order cannot be recalled, so updateStart stops the process.
+		return false
+	}
+	c.endTicket(t)
+	isSilent := t.Kind <= plan.Created && !t.IsRetry
+	switch reason := t.verdict.Reason; {
+	case reason == plan.StoppedByUser:
+		c.stopOvertakenStart(t)
+		// A stop from before the ticket only leaves the process out.
+		if t.standing == standingAdmitted {
+			c.haltSequenceAt(t)
+		}
+	case t.Kind == plan.Step: // The ticket that needs the step gets a verdict of its own.
+	case reason == plan.Frozen && !isSilent:
+		c.postponeFrozenStart(t)
+	case reason == plan.NoMajority:
+		c.log(Warn, "process %s does not start yet: %s", p.ns, t.verdict)
+		c.deferStarts([]*ticket{t})
+		if p.holdsUpSequence() {
+			c.deferRest(t)
+		}
+	case reason == plan.StepLapsed:
+		c.log(Warn, "process %s does not start: %s", p.ns, t.verdict)
+		c.haltSequenceAt(t)
+	case reason == plan.StepFailed:
+		c.log(Warn, "process %s does not start: %s", p.ns, t.verdict)
+		c.applyStartingFailure(t)
+	}
+	return true
+}
+
+// haltSequenceAt withdraws the tickets after one that has ended, if its process is required.
+func (c *Core) haltSequenceAt(t *ticket) {
+	if t.proc.holdsUpSequence() {
+		c.haltTickets(waitingAfter(t), t.proc)
+	}
+}
+
+// stopOvertakenStart stops a copy that the local node has started just when a user stopped the process through a node
+// that did not see the copy yet.
+func (c *Core) stopOvertakenStart(t *ticket) {
+	p := t.proc
+	if !t.isOrderedHere || !p.runsOn(t.node) || c.isBeingStopped(p) {
+		return
+	}
+	if t.isWithdrawn || c.findStopRecord(p).Node != t.node.id.Identifier {
+		c.stopProcess(p, []*node{t.node}, false, Cause{Kind: ByRequest})
+	}
+}
+
+// finishStartJobs ends the jobs that have no active ticket left, and applies the starting_failure_strategy STOP. It
+// reports whether it has planned a stop.
+func (c *Core) finishStartJobs() (hasPlannedStop bool) {
+	isFinished := func(j *startJob) bool { return !slices.ContainsFunc(j.tickets, (*ticket).isStarting) }
+	for _, j := range matching(c.starter.jobs, isFinished) {
+		if j.stopAfter {
+			c.stopApplication(j.app, true, Cause{Kind: ByFailure})
+			hasPlannedStop = true
+		}
+		j.startProgress = startProgress{}
+		if len(j.tickets) == 0 {
+			c.starter.removeJob(j)
+		}
+	}
+	return hasPlannedStop
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -91,7 +92,7 @@ func (c *Core) applicationsOf(r *missingRequest) []*application {
 // planMissingRequests plans the jobs of the requests that need not wait any longer.
 func (c *Core) planMissingRequests() {
 	for _, r := range c.missingRequests {
-		if r.isPlanned || !c.state().isOperating() {
+		if r.isPlanned || c.state() == Election || !c.effectiveState().isOperating() {
 			continue
 		}
 		apps := c.applicationsOf(r)
@@ -112,7 +113,6 @@ func (c *Core) planMissingRequests() {
 
 func (c *Core) planRequest(r *missingRequest, app *application) {
 	c.assignNumbered(app)
-	var missing []*proc
 	for _, p := range matching(app.unreplicated(), r.covers) {
 		if p.runsOnce() {
 			continue
@@ -121,11 +121,12 @@ func (c *Core) planRequest(r *missingRequest, app *application) {
 			c.amendRecord(p, IntentRun)
 		}
 		if c.isDesired(p) && p.isDown() && (r.Node == "" || c.mayRunOn(p, c.nodeByNick(r.Node))) {
-			missing = append(missing, p)
+			t := newTicket(p, plan.Rollout, r.cause)
+			t.limitedTo = r.Node
+			c.issue(t)
 			r.attempted = append(r.attempted, p.ns)
 		}
 	}
-	c.planMissing(app, missing, r.cause, r.Node)
 }
 
 // becomesDesired reports whether a roll-out should mark a process as desired that is not desired yet. isListed
@@ -146,7 +147,7 @@ func (c *Core) becomesDesired(p *proc, isListed bool) bool {
 func (c *Core) mayRunOn(p *proc, n *node) bool {
 	nodes := c.eligibleNodes(p)
 	if p.app.staysTogether() {
-		nodes = c.colocatedNodes(&job{app: p.app, distribution: p.app.rules.Distribution}, nodes)
+		nodes = c.colocatedNodes(p.app, nodes)
 	}
 	return slices.Contains(nodes, n) && firstRejection(n, []filter{c.runningFilter, configuredFilter(p)}) == ""
 }
@@ -164,27 +165,17 @@ func (p *proc) isDown() bool {
 // canPlan reports whether the local node may plan starts for an application without interfering with the jobs
 // or repairs of any node.
 func (c *Core) canPlan(app *application) bool {
-	isJoining := func(n *node) bool { return n.state == InstanceChecking || n.state == InstanceChecked }
 	isWorking := func(n *node) bool { return n != c.self && n.modes.worksOn(app.name) }
-	awaitsRepair := func(l loss) bool { return l.proc.app == app && l.proc.frozen == nil }
-	return !c.hasJob(app) && !c.failures.hasWorkFor(app) && !slices.ContainsFunc(c.lost, awaitsRepair) &&
-		!slices.ContainsFunc(c.nodes, isJoining) && !slices.ContainsFunc(c.runningNodes(), isWorking)
+	return !c.hasJob(app) && !c.isBeingRepaired(app) && !slices.ContainsFunc(c.runningNodes(), isWorking)
 }
 
-// planMissing plans the start of some processes of an application that has no job. If nick is not empty, they may start
-// only on that node.
-func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick string) {
-	if len(procs) == 0 {
-		return
-	}
-	c.assignNumbered(app)
-	strategy := app.rules.StartingStrategy
-	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: true, onlyOn: nick}
-	for _, p := range procs {
-		j.planProcess(p, p.rules.StartSequence, cause)
-	}
-	j.awaitPredecessors(cause)
-	c.starter.plan(app.rules.StartSequence, j)
+// isBeingRepaired reports whether a failure of the application awaits its strategy, or a node that may run its
+// processes is joining.
+func (c *Core) isBeingRepaired(app *application) bool {
+	isJoining := func(n *node) bool { return n.state == InstanceChecking || n.state == InstanceChecked }
+	awaitsRepair := func(l loss) bool { return l.proc.app == app && l.proc.frozen == nil }
+	return app.stopJob != nil || c.failures.hasWorkFor(app) || slices.ContainsFunc(c.lost, awaitsRepair) ||
+		slices.ContainsFunc(c.nodes, isJoining)
 }
 
 // replyToMissingRequests replies to the StartMissing requests whose jobs have finished.

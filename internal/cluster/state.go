@@ -73,6 +73,17 @@ func (s State) isWorking() bool {
 // isOperating reports whether DISTRIBUTION has finished and the cluster accepts requests.
 func (s State) isOperating() bool { return s == Operation || s == Conciliation }
 
+// effectiveState returns the state in which a node with a Master treats requests. Only the first distribution of a
+// cluster refuses them. A later election and its distribution, as after the return of a node, count as OPERATION, so
+// that a slow start there holds up no other application.
+func effectiveState(own, master *Modes) State {
+	isRedistributing := own.State == Election || own.State == Distribution
+	if isRedistributing && master.HasOperated {
+		return Operation
+	}
+	return own.State
+}
+
 // isClosing reports whether the cluster is restarting or shutting down.
 func (s State) isClosing() bool { return s == Restarting || s == ShuttingDown || s == Final }
 

@@ -1,13 +1,12 @@
 package cluster
 
 import (
-	"slices"
 	"time"
 )
 
 // A node executes the orders from a peer one at a time. If it received hundreds at once, the last orders would
 // time out before their turn. Each node therefore has a limited number of order slots, and a slot becomes free
-// when the node reports a change of the process. Queued commands have no deadline, and are dropped if their job
+// when the node reports a change of the process. Queued orders have no deadline, and are dropped if their job
 // ends.
 
 const (
@@ -17,78 +16,69 @@ const (
 	timePerOrder = time.Second
 )
 
-// acquireOrderSlot reports whether the order for cmd may be sent to n now, and sets the command's deadline if
-// so. Otherwise it marks the command as queued.
-func (c *Core) acquireOrderSlot(cmd *command, n *node) bool {
-	cmd.isQueued = true
-	cmd.deadline = noDeadline
-	inFlight := c.ordersInFlight(n)
+// acquireOrderSlot reports whether an order may be sent to its node now, and sets its deadline if so. Otherwise it marks
+// the order as queued.
+func (c *Core) acquireOrderSlot(d *delivery) bool {
+	d.isQueued = true
+	d.deadline = noDeadline
+	inFlight := c.ordersInFlight(d.node)
 	if inFlight >= maxOrdersInFlight {
 		return false
 	}
-	cmd.isQueued = false
-	cmd.deadline = c.now.Add(orderMargin + time.Duration(inFlight)*timePerOrder)
+	d.isQueued = false
+	d.deadline = c.now.Add(orderMargin + time.Duration(inFlight)*timePerOrder)
 	return true
 }
 
 // ordersInFlight counts the orders sent to a node for which the node has not reported a process change yet.
 func (c *Core) ordersInFlight(n *node) (count int) {
-	c.starter.eachCurrent(func(cmd *command) {
-		if cmd.node == n && !cmd.isQueued && !cmd.hasStarted {
+	for t := range c.starter.tickets() {
+		if t.node == n && t.isOrdered() && !t.hasStarted {
 			count++
 		}
-	})
-	c.stopper.eachCurrent(func(cmd *command) {
-		if cmd.node == n && !cmd.isQueued && !cmd.waitsForLock && cmd.proc.infos[n].State.IsRunning() {
-			count++
+	}
+	for _, j := range c.stopper.jobs {
+		for _, s := range j.current {
+			if s.node == n && !s.isQueued && !s.waitsForLock && s.proc.infos[n].State.IsRunning() {
+				count++
+			}
 		}
-	})
+	}
 	return count
 }
 
-// resumeQueuedCommands resumes queued commands while their nodes have free order slots. A start is placed
-// again, because the loads may have changed.
-func (c *Core) resumeQueuedCommands() {
+// resumeQueuedOrders resumes queued orders while their nodes have free order slots. A start passes plan.Decide and is
+// placed again, because the loads may have changed.
+func (c *Core) resumeQueuedOrders() {
 	freeSlots := map[*node]int{}
-	// full is the last node that was found to have no free slot. Further commands for that node are skipped
+	// full is the last node that was found to have no free slot. Further orders for that node are skipped
 	// without a lookup in freeSlots.
 	var full *node
-	next := func(cmd *command) bool {
-		isForFullNode := full != nil && cmd.node == full
-		if !cmd.isQueued || c.awaitsNewTerm(cmd) || isForFullNode {
+	takeSlot := func(d *delivery) bool {
+		if !d.isQueued || c.awaitsNewTerm(d) || d.node == full {
 			return false
 		}
-		if _, known := freeSlots[cmd.node]; !known {
-			freeSlots[cmd.node] = maxOrdersInFlight - c.ordersInFlight(cmd.node)
+		if _, known := freeSlots[d.node]; !known {
+			freeSlots[d.node] = maxOrdersInFlight - c.ordersInFlight(d.node)
 		}
-		freeSlots[cmd.node]--
-		if freeSlots[cmd.node] < 0 {
-			full = cmd.node
+		freeSlots[d.node]--
+		if freeSlots[d.node] < 0 {
+			full = d.node
 		}
-		return freeSlots[cmd.node] >= 0
+		return freeSlots[d.node] >= 0
 	}
-	c.starter.resume(next, func(j *job, group []*command) {
-		for _, cmd := range group {
-			if !j.staysTogether() {
-				cmd.node = nil
-			}
+	for _, t := range c.starter.find(func(t *ticket) bool { return takeSlot(&t.delivery) }) {
+		reserved := t.node
+		t.returnToWaiting()
+		if t.proc.app.startJob.home != nil {
+			t.node = reserved
 		}
-		c.startGroup(j, group)
-	})
-	c.stopper.resume(next, c.stopGroup)
-}
-
-// resume removes the commands that next selects from each current job, and passes them to startGroup again.
-func (s *sequencer) resume(next func(*command) bool, startGroup func(*job, []*command)) {
-	for _, j := range s.current {
-		var group []*command
-		j.current = slices.DeleteFunc(j.current, func(cmd *command) bool {
-			if next(cmd) {
-				group = append(group, cmd)
-				return true
-			}
-			return false
-		})
-		startGroup(j, group)
+	}
+	for _, j := range c.stopper.jobs {
+		resumed := matching(j.current, func(s *stop) bool { return takeSlot(&s.delivery) })
+		for _, s := range resumed {
+			s.end()
+		}
+		c.beginStops(j, resumed)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
@@ -36,7 +37,10 @@ type View struct {
 
 	index      *nodeIndex
 	rollingOut scope
-	data       map[string]appData
+	localWork  localWork
+	// verdicts is nil unless the view comes from WithVerdicts.
+	verdicts map[process.Namespec]plan.Verdict
+	data     map[string]appData
 	// rules and starting determine the rules of an application that has no process.
 	rules    *rules.Set
 	starting rules.StartingStrategy
@@ -98,6 +102,9 @@ type ApplicationView struct {
 	State        ApplicationState
 	Major, Minor bool
 	Processes    []*ProcessView
+
+	// description is nil unless the application is managed.
+	description *plan.Application
 }
 
 // ProcessView is one process of the cluster.
@@ -131,10 +138,10 @@ type ProcessView struct {
 	// IsManualTask is true for a manual task that is no replica. See ProgramView.IsManualTask for replicas.
 	IsManualTask bool
 
-	deferred bool // deferred is true if the desired state is IntentDeferred.
-	blocks   bool // blocks is true if later processes of the start sequence must wait for this one.
-	isDone   bool // isDone is true for a wait_exit program that has finished for the cluster.
-	runsOnce bool // runsOnce is true for a manual task that no roll-out may start.
+	// description is nil unless the process is managed.
+	description *plan.Process
+	isDone      bool // isDone is true for a wait_exit program that has finished for the cluster.
+	runsOnce    bool // runsOnce is true for a manual task that no roll-out may start.
 
 	// index describes the nodes at the time when Infos was built. It is nil in a view that does not come from a Core.
 	index *nodeIndex
@@ -150,9 +157,18 @@ type ProcessAt struct {
 }
 
 // touchNode, touchProcess and touchApplication discard a cached view, so that the next View rebuilds it.
-func (c *Core) touchNode(n *node)               { n.view = nil }
-func (c *Core) touchApplication(a *application) { a.view = nil }
-func (c *Core) touchProcess(p *proc)            { p.view, p.app.view = nil, nil }
+func (c *Core) touchNode(n *node) { n.view = nil }
+
+func (c *Core) touchApplication(a *application) {
+	a.view = nil
+	a.description = nil
+}
+
+func (c *Core) touchProcess(p *proc) {
+	p.view = nil
+	p.description = nil
+	c.touchApplication(p.app)
+}
 
 func (c *Core) touchProcesses(a *application) {
 	for _, p := range a.procs {
@@ -174,6 +190,7 @@ func (c *Core) View() *View {
 		Settings:     c.settings.current,
 		MembersKnown: c.cfg.knowsMembers(),
 		rollingOut:   c.rollingOut,
+		localWork:    c.describeLocalWork(),
 		data:         c.replicas.data,
 		rules:        c.cfg.Rules,
 		starting:     c.cfg.Starting,
@@ -239,6 +256,9 @@ func (c *Core) buildApplicationView(a *application, index *nodeIndex) *Applicati
 		Minor:       a.minor,
 		Processes:   make([]*ProcessView, len(a.procs)),
 	}
+	if a.rules.Managed {
+		v.description = c.describeApplication(a)
+	}
 	for _, p := range c.replicas.ofApplication(a.name) {
 		v.addFailureOf(p.view)
 	}
@@ -282,8 +302,9 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 	v.Duplicates = mapSlice(p.duplicates, identifierOf)
 	intent := c.intentOf(p)
 	v.StoppedByUser = intent == IntentStop
-	v.deferred = intent == IntentDeferred
-	v.blocks = c.blocksSequence(p)
+	if p.isManaged() {
+		v.description = c.describeProcess(p)
+	}
 	v.isDone = c.isDone(p)
 	v.runsOnce = p.runsOnce()
 	v.IsManualTask = v.runsOnce && p.isManualTask()
@@ -452,7 +473,15 @@ func (v *View) Conflicts() []*ProcessView {
 func (v *View) CheckFromDistribution() error { return checkState(v.Self.Modes.State, fromDistribution) }
 
 // CheckRequest returns an error if the current cluster state does not allow the request.
-func (v *View) CheckRequest(r Request) error { return checkRequest(v.Self.Modes.State, r) }
+func (v *View) CheckRequest(r Request) error { return checkRequest(v.EffectiveState(), r) }
+
+// EffectiveState returns the state that decides which requests the local node accepts. See effectiveState.
+func (v *View) EffectiveState() State {
+	if master := v.Master(); master != nil {
+		return effectiveState(&v.Self.Modes, &master.Modes)
+	}
+	return v.Self.Modes.State
+}
 
 // fromDistribution lists the cluster states in which the applications are known.
 var fromDistribution = []State{Distribution, Operation, Conciliation, Restarting, ShuttingDown}

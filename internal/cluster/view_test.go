@@ -75,6 +75,7 @@ func TestViewShares(t *testing.T) {
 // deepCopy returns a copy of a View that shares only the immutable rules with it.
 func deepCopy(v *View) *View {
 	w := &View{Facts: slices.Clone(v.Facts), MembersKnown: v.MembersKnown, rules: v.rules, starting: v.starting}
+	w.localWork = v.localWork
 	w.index = newNodeIndex(slices.Clone(v.index.names))
 	for _, n := range v.Instances {
 		m := *n

@@ -68,7 +68,7 @@ func formatReply(r cluster.Reply) string {
 }
 
 // checkShare checks a state change that the node publishes: the state transition is allowed, the Master is a
-// running instance, no node is admitted during a distribution, and the term never decreases.
+// running instance, and the term never decreases.
 func (n *Node) checkShare(s cluster.Share) {
 	// A forced state means that the cluster has given up on stopping the process. Stop tracking the process
 	// now, because a later update of its state may replace the forced state.
@@ -106,11 +106,6 @@ func (n *Node) checkShare(s cluster.Share) {
 	}
 	if m.Term < old.Term {
 		n.w.violate("%s falls back from term %d to %d", n.id.Nick, old.Term, m.Term)
-	}
-	for id, state := range m.Instances {
-		if old.State == cluster.Distribution && state == cluster.InstanceRunning && old.Instances[id] != state {
-			n.w.violate("%s lets %s in during the distribution", n.id.Nick, id)
-		}
 	}
 }
 

@@ -183,43 +183,69 @@ func (n *Node) closeStreams() {
 	}
 }
 
+// share checks a change of the node's Report, and sends it to the peers.
+func (n *Node) share(e cluster.Share) {
+	w := n.w
+	if changesOnlyTickets(n.modes, e.Delta) {
+		// A stored story keeps its random choices, however often the nodes publish their tickets.
+		w.rnd, w.ticketRand = w.ticketRand, w.rnd
+		maxDelay := w.cfg.MaxDelay
+		if w.isScripted {
+			w.cfg.MaxDelay = 1 // A transcript keeps its times too.
+		}
+		defer func() { w.rnd, w.ticketRand, w.cfg.MaxDelay = w.ticketRand, w.rnd, maxDelay }()
+	}
+	n.checkShare(e)
+	n.checkNoEarlyTimeout(e)
+	n.checkDelivered(e)
+	d := n.filterDelta(e.Delta)
+	tick, gone := d.Tick != nil, d.Removed
+	// All peers share this event value, which saves an allocation for each peer.
+	var ev cluster.Event = cluster.PeerDelta{Identifier: n.id.Identifier, Epoch: n.epoch, Seq: e.Seq, Delta: d}
+	for _, peer := range w.nodes {
+		if peer == n || peer.core == nil || peer.streams[n.index] == 0 {
+			continue
+		}
+		c := &peer.contacts[n.index]
+		c.missed = w.injectsFault(300) && !c.missed
+		// Never drop two messages in a row, because the stream would then count as broken. BreakStream
+		// tests that case.
+		if c.missed {
+			continue
+		}
+		if !tick {
+			w.sent.addBytes(&d)
+		}
+		stream := peer.streams[n.index]
+		peer.receive(n, stream, tick, func() {
+			if gone != nil {
+				peer.forgetStart(n, *gone)
+			}
+			peer.step(ev)
+		})
+		if w.injectsFault(300) {
+			peer.receive(n, stream, tick, func() { peer.step(ev) })
+		}
+	}
+}
+
+// changesOnlyTickets reports whether a Delta changes nothing but the tickets and the pending stops in the Modes.
+func changesOnlyTickets(before cluster.Modes, d cluster.Delta) bool {
+	if d.ModesChange == nil || d.ModesChange.Status != nil || len(d.ModesChange.Instances) > 0 {
+		return false
+	}
+	after, _ := d.ModesAfter(before)
+	hasNewDetails := !slices.Equal(before.Tickets, after.Tickets) || !slices.Equal(before.PendingStops, after.PendingStops)
+	return hasNewDetails && slices.Equal(before.PendingStarts, after.PendingStarts) &&
+		slices.Equal(before.Jobs, after.Jobs) && slices.Equal(before.Lost, after.Lost) && slices.Equal(before.Done, after.Done)
+}
+
 // applyEffect checks and performs one effect that the core has returned.
 func (n *Node) applyEffect(e cluster.Effect) {
 	w := n.w
 	switch e := e.(type) {
 	case cluster.Share:
-		n.checkShare(e)
-		n.checkNoEarlyTimeout(e)
-		n.checkDelivered(e)
-		d := n.filterDelta(e.Delta)
-		tick, gone := d.Tick != nil, d.Removed
-		// All peers share this event value, which saves an allocation for each peer.
-		var ev cluster.Event = cluster.PeerDelta{Identifier: n.id.Identifier, Epoch: n.epoch, Seq: e.Seq, Delta: d}
-		for _, peer := range w.nodes {
-			if peer == n || peer.core == nil || peer.streams[n.index] == 0 {
-				continue
-			}
-			c := &peer.contacts[n.index]
-			c.missed = w.injectsFault(300) && !c.missed
-			// Never drop two messages in a row, because the stream would then count as broken. BreakStream
-			// tests that case.
-			if c.missed {
-				continue
-			}
-			if !tick {
-				w.sent.addBytes(&d)
-			}
-			stream := peer.streams[n.index]
-			peer.receive(n, stream, tick, func() {
-				if gone != nil {
-					peer.forgetStart(n, *gone)
-				}
-				peer.step(ev)
-			})
-			if w.injectsFault(300) {
-				peer.receive(n, stream, tick, func() { peer.step(ev) })
-			}
-		}
+		n.share(e)
 	case cluster.Resync:
 		for _, peer := range w.nodes {
 			if peer.id.Identifier == e.Identifier {

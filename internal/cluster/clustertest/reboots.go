@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	startplan "github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -15,8 +16,9 @@ import (
 // three invariants:
 //
 //   - A program starts on a host only after the steps that are tied to that host have succeeded since its boot.
-//   - No step runs again while it still counts, and no FATAL program is retried.
-//   - Once all nodes are back, exactly the programs that the users want are running.
+//   - No step runs again while it still counts, or if it may be unsafe to repeat, and no FATAL program is retried.
+//   - Once all nodes are back, exactly the programs that the users want are running. In an application without a
+//     start_sequence, a program may instead wait for a user, if every node says that a step has lapsed.
 type Reboots struct {
 	Seed  uint64
 	Quiet bool
@@ -30,7 +32,11 @@ type rebootsRun struct {
 	succeededIn map[placement]int
 	// isStopped holds the services that the user has stopped.
 	isStopped map[string]bool
-	// isSettingUp is true until the user has started all applications.
+	// disturbedAt is when the last disturbance began.
+	disturbedAt time.Duration
+	// deskNode is the node on which desk:ui has last started.
+	deskNode *Node
+	// isSettingUp is true while the user starts applications.
 	isSettingUp bool
 }
 
@@ -120,6 +126,7 @@ func (s Reboots) Run() (*World, error) {
 		r.actAsUser()
 		r.disturb()
 		r.repair()
+		r.restartRefused()
 		if err := r.checkServices(); err != nil {
 			return r.World, err
 		}
@@ -143,6 +150,7 @@ func (r *rebootsRun) actAsUser() {
 }
 
 func (r *rebootsRun) disturb() {
+	r.disturbedAt = r.now
 	n := pick(r.choices, r.nodes...)
 	duration := pick(r.choices, 0, 2*time.Second, 30*time.Second)
 	switch r.choices.IntN(4) {
@@ -185,8 +193,13 @@ func (r *rebootsRun) checkSpawn(n *Node, ch *child) {
 	name := ns.String()
 	switch {
 	case slices.Contains(rebootServices, name):
+		if name == "desk:ui" {
+			r.deskNode = n
+		}
 		for _, step := range neededSteps(ns, n.label) {
-			if !r.hasSucceeded(step, n) {
+			// An application without a start_sequence does without an optional step that has lapsed.
+			isDispensable := !r.isAutomatic(n, process.ParseNamespec(step).Group) && !n.processView(step).Rules.Required
+			if !r.hasSucceeded(step, n) && !isDispensable {
 				r.violate("%s starts on %s, although %s has not succeeded there since the boot", name, n.label, step)
 			}
 		}
@@ -196,8 +209,40 @@ func (r *rebootsRun) checkSpawn(n *Node, ch *child) {
 		if r.Node("n3").run == 1 {
 			r.violate("%s starts on %s, although it is FATAL", name, n.label)
 		}
-	case name == "store:migrate" || r.hasSucceeded(name, n):
+	case r.hasSucceeded(name, n), name == "store:migrate" && r.seesSurvivor(n, "store"):
 		r.violate("the step %s runs again on %s, although it still counts", name, n.label)
+	case !r.isAutomatic(n, ns.Group) && (name != "desk:unpack" || n == r.deskNode):
+		r.violate("the step %s runs again on %s, although its application has no start_sequence", name, n.label)
+	}
+}
+
+func (r *rebootsRun) isAutomatic(n *Node, application string) bool {
+	return n.cfg.Rules.Application(application, rules.Config).StartSequence > 0
+}
+
+// seesSurvivor reports whether a node sees a service of the application that has run since before the last disturbance.
+func (r *rebootsRun) seesSurvivor(n *Node, application string) bool {
+	return slices.ContainsFunc(r.liveNodes(), func(m *Node) bool {
+		return slices.ContainsFunc(m.procs, func(ch *child) bool {
+			isService := ch.prog.Group == application && ch.prog.ExitsAfter == 0
+			isSurvivor := ch.info.State == process.Running && ch.launched < r.disturbedAt
+			return isService && isSurvivor && r.linked(n, m) && n.processView(ch.info.Namespec().String()).State.IsRunning()
+		})
+	})
+}
+
+// restartRefused plays the user who restarts each application in which a lapsed step keeps a program down.
+func (r *rebootsRun) restartRefused() {
+	for _, name := range rebootServices {
+		isExplained := !slices.ContainsFunc(r.nodes, func(n *Node) bool {
+			return n.core.View().Verdict(n.processView(name)).Reason != startplan.StepLapsed
+		})
+		if isExplained {
+			r.isSettingUp = true
+			r.nodes[0].SendRequest(cluster.RestartApplication{Name: process.ParseNamespec(name).Group})
+			r.RunUntilIdle(r.quietTime)
+			r.isSettingUp = false
+		}
 	}
 }
 

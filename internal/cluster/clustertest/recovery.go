@@ -226,7 +226,8 @@ func (w *World) loseMasterDuringMove(n *Node, name string, drain bool, after tim
 }
 
 // loseMasterAfterWaitExit kills the Master and its processes after a wait_exit program has exited as expected.
-// It checks that the program does not run again.
+// It checks that the program runs again only if nothing of its application is left, and never on a node where it has
+// succeeded since that node started.
 func (w *World) loseMasterAfterWaitExit(returnsAtOnce bool) error {
 	const name = "shop:load"
 	useRules(waitExitRules(), w.nodes...)
@@ -246,6 +247,12 @@ func (w *World) loseMasterAfterWaitExit(returnsAtOnce bool) error {
 		return list
 	}
 	before := starts()
+	var hadSucceeded []bool
+	for _, n := range w.nodes {
+		info := n.find(process.ParseNamespec(name)).info
+		hadSucceeded = append(hadSucceeded, info.State == process.Exited && info.Expected)
+	}
+	leavesNothing := slices.Equal(w.nodesRunning("shop:db"), []string{m.label})
 	m.Kill()
 	w.Run(minLoss / 2)
 	if !returnsAtOnce {
@@ -255,7 +262,8 @@ func (w *World) loseMasterAfterWaitExit(returnsAtOnce bool) error {
 	useRules(waitExitRules(), m)
 	w.RunUntilIdle(w.quietTime / 2)
 	for i, at := range starts() {
-		if at != 0 && at != before[i] {
+		mayRunAgain := leavesNothing && (w.nodes[i] == m || !hadSucceeded[i])
+		if at != 0 && at != before[i] && !mayRunAgain {
 			return fmt.Errorf("%s was done, and ran again on %s after the loss of the Master", name, w.nodes[i].id.Nick)
 		}
 	}

@@ -115,6 +115,7 @@ func (s *scriptRunner) createWorld() {
 		own.Rules = s.cfg.Core.Rules
 	}
 	s.world = New(s.cfg)
+	s.world.isScripted = true
 	var pairs []string
 	for _, n := range s.world.nodes {
 		pairs = append(pairs, fmt.Sprintf("<%s>%s", n.id.Nick, n.id.Identifier), n.id.Nick, n.id.Identifier, n.id.Nick)

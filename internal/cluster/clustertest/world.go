@@ -80,6 +80,10 @@ type Line struct {
 type World struct {
 	cfg Config
 	rnd *rand.Rand
+	// ticketRand takes the place of rnd for the messages that only publish tickets.
+	ticketRand *rand.Rand
+	// isScripted is true for the world of a script.
+	isScripted bool
 	// gossipRand is separate from rnd, so that gossip delays do not affect the other random choices.
 	gossipRand *rand.Rand
 	now        time.Duration
@@ -200,6 +204,7 @@ func New(cfg Config) *World {
 	w := &World{
 		cfg:        cfg,
 		rnd:        rand.New(rand.NewPCG(cfg.Seed, 1)),
+		ticketRand: rand.New(rand.NewPCG(cfg.Seed, 41)),
 		gossipRand: rand.New(rand.NewPCG(cfg.Seed, 6)),
 		cut:        map[[2]int]bool{},
 		requests:   map[uint64]*clientRequest{},

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -100,16 +101,15 @@ func (s scenario) completingSequences(f Forecast) Forecast {
 		for _, place := range sequences[name] {
 			targets = append(targets, process.ParseNamespec(place.Process))
 		}
-		completion := s.view.Application(name).Completion(targets)
+		verdicts := s.view.PredictCompletion(s.view.Application(name), targets)
 		for i, place := range sequences[name] {
-			p := s.view.Process(targets[i])
-			switch blocker := completion.BlockerOf(p); {
-			case completion.StillCounts(p):
+			switch verdict := verdicts[targets[i]]; {
+			case verdict.Act != plan.Withdraw:
+			case verdict.Reason == plan.Finished:
 				f.leave(place, "it is a step that has already finished")
-			case blocker != nil:
-				reason := "the required program " + blocker.Namespec.String() + " has failed"
-				f.leave(place, reason)
-				f.halt = fmt.Errorf("%s did not start: %s", place.Process, reason)
+			default:
+				f.leave(place, verdict.String())
+				f.halt = fmt.Errorf("%s did not start: %s", place.Process, verdict)
 			}
 		}
 	}

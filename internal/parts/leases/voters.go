@@ -88,6 +88,7 @@ func (d *driver) followVoters() {
 		return
 	}
 	d.voters = voters
+	d.deps.Cluster.SetVoters(voters)
 	d.deps.Cluster.Log.Info("the voters are " + strings.Join(voters, ", "))
 	if warning := d.voterCountWarning(voters); warning != "" {
 		d.deps.Cluster.Log.Warn(warning)

@@ -1,0 +1,137 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/plan"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// This file has the events for which the Master issues tickets without a request or a failure: an election, the return
+// of a node, an update, and a required process that has become ready. plan.Decide sorts out what need not start.
+
+// isActingMaster reports whether the local node is the Master, and its election has ended.
+func (c *Core) isActingMaster() bool { return c.isMaster() && c.state().hasActiveMaster() }
+
+// startApplications issues the tickets of the state DISTRIBUTION. As in Supvisors, they cover the whole sequence of each
+// application with a start_sequence that has never run or lacks a process.
+func (c *Core) startApplications() {
+	for _, app := range c.apps {
+		c.forgivePrematureSteps(app)
+		switch {
+		case c.needsDistribution(app) && !c.awaitsStrategy(app):
+			c.issueSequence(app)
+		case c.hasInterruptedSequence(app):
+			for _, p := range app.unreplicated() {
+				c.issueAutomatic(p, plan.Returned)
+			}
+		}
+	}
+	c.issueDueTickets()
+}
+
+func (c *Core) needsDistribution(app *application) bool {
+	if app.rules.StartSequence <= 0 {
+		return false
+	}
+	isHalfStarted := c.hasInterruptedSequence(app) && slices.ContainsFunc(app.sequencedProcs(), (*proc).neverStarted)
+	return app.neverStarted() || app.major || app.minor || isHalfStarted
+}
+
+// hasInterruptedSequence reports whether an earlier Master was starting the application by itself.
+func (c *Core) hasInterruptedSequence(app *application) bool {
+	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.placeholder })
+}
+
+// issueSequence issues tickets for the start sequence of an application. If a job is working on the application, that
+// job is responsible for everything but the lost processes.
+func (c *Core) issueSequence(app *application) {
+	procs := c.listSequence(app)
+	lost := matching(procs, func(p *proc) bool { return c.describeProcess(p).Phase == plan.PhaseLost })
+	if c.hasJob(app) || c.hasJobOnPeer(app) {
+		procs = lost
+	}
+	for _, p := range procs {
+		t := newAutomaticTicket(p, plan.Sequence)
+		t.IsRepair = len(lost) > 0
+		c.issue(t)
+		p.downtime.clearDue()
+	}
+}
+
+// listSequence returns the processes in the start sequence of an application, and warns if there are none.
+func (c *Core) listSequence(app *application) []*proc {
+	procs := app.sequencedProcs()
+	if len(procs) == 0 {
+		c.log(Warn, "application %s has nothing in its start sequence", app.name)
+	}
+	return procs
+}
+
+func (c *Core) issueAutomatic(p *proc, kind plan.Kind) { c.issue(newAutomaticTicket(p, kind)) }
+
+func newAutomaticTicket(p *proc, kind plan.Kind) *ticket {
+	t := newTicket(p, kind, Cause{Kind: BySequence})
+	t.args = cmp.Or(p.downtime.Args, p.args)
+	return t
+}
+
+// issueDueTickets issues tickets for the due processes, and for the later processes that have waited for them. A process
+// that has a ticket stays due, because that start may fail for reasons from before the event.
+func (c *Core) issueDueTickets() {
+	if !c.hasDueProcesses {
+		return
+	}
+	c.hasDueProcesses = false
+	for _, app := range c.apps {
+		due := matching(app.procs, (*proc).isDue)
+		kind := plan.Returned
+		if slices.ContainsFunc(due, func(p *proc) bool { return p.downtime.IsCreated }) {
+			kind = plan.Created
+		}
+		firstRequired := plan.LastPosition
+		for _, p := range due {
+			if p.ticket != nil && p.ticket.isActive() {
+				c.hasDueProcesses = true
+				continue
+			}
+			p.downtime.clearDue()
+			c.issueAutomatic(p, kind)
+			if p.holdsUpSequence() && c.isDesired(p) {
+				firstRequired = min(firstRequired, plan.Position(p.rules.StartSequence))
+			}
+		}
+		for _, p := range app.procs {
+			if p.rules.StartSequence > firstRequired && p.state == process.Stopped && p.ticket == nil {
+				c.issueAutomatic(p, kind)
+			}
+		}
+	}
+}
+
+// resumeDeferred issues tickets for the deferred processes that need not wait any longer.
+func (c *Core) resumeDeferred() {
+	c.records.deferred = slices.DeleteFunc(c.records.deferred, func(name string) bool {
+		app := c.byApp[name]
+		return app != nil && !slices.ContainsFunc(app.procs, func(p *proc) bool { return c.intentOf(p) == IntentDeferred })
+	})
+	free := matching(c.records.deferred, func(name string) bool { return c.byApp[name] != nil && c.canPlan(c.byApp[name]) })
+	if len(free) == 0 {
+		return
+	}
+	var resumed []string
+	for _, v := range c.decide() {
+		name := v.Process.Name.Group
+		if v.Act != plan.Start || v.Process.Want != plan.WantDeferred || !slices.Contains(free, name) {
+			continue
+		}
+		if !slices.Contains(resumed, name) {
+			c.log(Info, "application %s: its start sequence continues", name)
+			resumed = append(resumed, name)
+		}
+		p := c.find(v.Process.Name)
+		c.amendRecord(p, IntentRun)
+		c.issueAutomatic(p, plan.Deferred)
+	}
+}

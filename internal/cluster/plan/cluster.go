@@ -1,0 +1,169 @@
+package plan
+
+import (
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// Cluster is the input of [Decide].
+type Cluster struct {
+	Nodes        []Node
+	Applications []Application
+	// IsElecting is true while the nodes have no Master that may begin new work.
+	IsElecting bool
+	// IsSettled is true if the connected nodes agree on which nodes are lost. Until then, the local node cannot know
+	// on which side of a network partition it is.
+	IsSettled bool
+	// HasMajority is true if enough voters are connected to grant a lease.
+	HasMajority bool
+}
+
+// Node is one member of the cluster.
+type Node struct {
+	// ID is the identifier by which the other types refer to the node.
+	ID   string
+	Nick string
+	// Host is equal for the nodes on one machine.
+	Host string
+	// IsUp is true if the node is connected. IsAvailable is true if it also accepts new processes.
+	IsUp, IsAvailable bool
+	// ReplacedSteps lists the steps that have succeeded on the node since it started, and are missing from
+	// Process.SucceededOn because an update has replaced them.
+	ReplacedSteps []process.Namespec
+}
+
+// Application is a group of processes.
+type Application struct {
+	Name string
+	// IsManaged is true if a rules file mentions the application. Users can start the others through the cluster too.
+	IsManaged bool
+	// Sequence is the start_sequence of the application. It is 0 if only users start the application.
+	Sequence     int
+	Distribution rules.Distribution
+	// Processes is sorted by name.
+	Processes []*Process
+	// Tickets has at most one element for each process.
+	Tickets []Ticket
+	// Tried lists the processes that the present tickets have already waited for, or have caused to run. A ticket
+	// does neither a second time.
+	Tried []process.Namespec
+
+	// IsStopping is true while any node stops processes of the application.
+	IsStopping bool
+	// IsLocked is true while the application holds an update lock, which delays the stop of a restart.
+	IsLocked bool
+	// AwaitsStrategy is true if a failure strategy has yet to stop or restart the whole application.
+	AwaitsStrategy bool
+	// IsUpdating is true while a node replaces processes of the application.
+	IsUpdating bool
+	// IsRollingOut is true while a roll-out, or the job of a node that publishes no tickets, decides what runs.
+	IsRollingOut bool
+}
+
+func (a *Application) staysTogether() bool  { return a.Distribution != rules.AllInstances }
+func (a *Application) staysOnOneNode() bool { return a.Distribution == rules.SingleInstance }
+
+// Process holds the rules and the state of one process.
+type Process struct {
+	Name process.Namespec
+	// Sequence is the start_sequence of the process. It is 0 for a process outside the sequence.
+	Sequence int
+	IsStep   bool
+	// HoldsUp is true if the later processes must not start without this one.
+	HoldsUp bool
+	// StopsAllOnFailedStart and StopsAllOnFailure stand for the strategies STOP and STOP_APPLICATION.
+	StopsAllOnFailedStart, StopsAllOnFailure bool
+	// NeedsLease stands for the partition policy QUORUM.
+	NeedsLease bool
+	// IsScheduled is true for a program with a schedule, which has no desired state.
+	IsScheduled bool
+	// IsManualTask is true for a program that must run only when a user asks for it.
+	IsManualTask bool
+	// Nodes lists the nodes that the rules allow, and on which the program is enabled. They may be down.
+	Nodes []string
+	// IsDisabled is true if Nodes is empty because a user has disabled the program.
+	IsDisabled bool
+
+	Want  Want
+	Phase Phase
+	// Shown is the state that users see.
+	Shown process.State
+	// IsDone is true for a wait_exit program whose last run has succeeded, even if its node has restarted since.
+	IsDone bool
+	// IsGivenUp is true if the cluster has tried to start the process since its last run, and has not found a node.
+	IsGivenUp bool
+	// IsFrozen is true if a lost node may still run the process, and its partition policy is FREEZE.
+	IsFrozen bool
+	// WaitsForOthers is true if a starting process waits for a dependency, a lease or an address.
+	WaitsForOthers bool
+	// UpOn lists the nodes on which the process is starting or running.
+	UpOn []string
+	// RanOn lists the nodes on which the process has run since they started. For a step, SucceededOn and FailedOn
+	// list those on which its last run has had that result.
+	RanOn, SucceededOn, FailedOn []string
+	// LastNode is the node of the last run.
+	LastNode string
+}
+
+// Want is the desired state of a process.
+type Want int
+
+// The values of Want.
+const (
+	WantNothing  Want = iota // Neither the rules nor a user have asked for the process.
+	WantRun                  // The process should run.
+	WantDeferred             // The process should start as soon as the required processes before it are ready.
+	WantStop                 // A user has stopped the process.
+	WantPause                // A client has stopped the whole group, which may be the first call of an update.
+	WantFinished             // The process has done its work.
+)
+
+// Phase says what a process is doing, or how its last run has ended.
+type Phase int
+
+// The values of Phase.
+const (
+	PhaseUnstarted  Phase = iota // No node knows of a run.
+	PhaseStarting                // The process is STARTING or in BACKOFF.
+	PhaseRunning                 // The process is RUNNING.
+	PhaseStopping                // The process is STOPPING.
+	PhaseRestarting              // The process is down, and its node will start it again.
+	PhaseExited                  // The process has exited as expected.
+	PhaseFailed                  // The process has failed through its own fault.
+	PhaseLost                    // The node of the last run was lost or shut down.
+	PhaseForgotten               // The node of the last run has restarted since.
+	PhaseEvicted                 // A failure strategy, a conciliation or a drain has stopped the process.
+	PhaseStopped                 // A user, an update or a roll-out has stopped the process.
+)
+
+func (p *Process) isUp() bool { return p.Phase == PhaseStarting || p.Phase == PhaseRunning }
+
+// isOnItsWay reports whether a process is up, and has not yet reached the point at which its sequence continues.
+func (p *Process) isOnItsWay() bool {
+	return p.Phase == PhaseStarting || p.Phase == PhaseRunning && p.IsStep
+}
+
+// isDesired reports whether the process should run.
+func (p *Process) isDesired() bool {
+	return (p.Want == WantRun || p.Want == WantDeferred) && !p.IsDone && !p.IsDisabled
+}
+
+// isMissing reports whether the process should run and does not. A step whose new run was deferred counts too.
+func (p *Process) isMissing() bool { return (p.isDesired() || p.Want == WantDeferred) && !p.isUp() }
+
+func (p *Process) isStoppedByUser() bool { return p.Want == WantStop || p.Want == WantPause }
+
+// isPinnedStep reports whether the process is a step that only one node may run.
+func (p *Process) isPinnedStep() bool { return p.IsStep && len(p.Nodes) == 1 }
+
+// LastPosition comes after every start_sequence.
+const LastPosition = 1<<31 - 1
+
+// Position returns the place of a start_sequence among automatic starts. Applications and processes without a
+// start_sequence come last, because users start them after the sequence has ended.
+func Position(sequence int) int {
+	if sequence <= 0 {
+		return LastPosition
+	}
+	return sequence
+}

@@ -1,0 +1,235 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Decide returns the verdicts for all applications that have a ticket or lack a process, in start order. [AtRest] gives
+// the verdict for a process of any other application. The verdicts point into c, which Decide does not modify.
+func Decide(c *Cluster) []Verdict {
+	d := &decision{Cluster: c, nodes: make(map[string]*Node, len(c.Nodes)), queues: findQueueHeads(c.Applications)}
+	for i := range c.Nodes {
+		d.nodes[c.Nodes[i].ID] = &c.Nodes[i]
+	}
+	apps := make([]*Application, len(c.Applications))
+	for i := range c.Applications {
+		apps[i] = &c.Applications[i]
+	}
+	var verdicts []Verdict
+	for _, level := range groupByPosition(apps, func(a *Application) int { return Position(a.Sequence) }) {
+		// Applications with the same start_sequence do not see each other.
+		next := d.earlier
+		for _, app := range level {
+			s := d.decideApplication(app)
+			next.add(s)
+			for i := range s.entries {
+				s.entries[i].verdict.Process = s.entries[i].Process
+				verdicts = append(verdicts, s.entries[i].verdict)
+			}
+		}
+		d.earlier = next
+	}
+	return verdicts
+}
+
+// AtRest returns the verdict for a process that has no ticket, as far as it follows from that process alone.
+func AtRest(p *Process) Verdict {
+	v := Verdict{Process: p, Act: Keep, Reason: Untriggered}
+	switch {
+	case p.isUp():
+		v.Reason = Running
+	case p.isStoppedByUser():
+		v.Reason = StoppedByUser
+	case p.IsDone || p.Want == WantFinished:
+		v.Reason = Finished
+	case p.IsDisabled:
+		v.Reason = Disabled
+	case p.Want == WantNothing:
+		v.Reason = NotWanted
+	}
+	return v
+}
+
+// decision holds the state of one call of Decide.
+type decision struct {
+	*Cluster
+	nodes map[string]*Node
+	// queues holds, for each node, the start of a whole application that is first in that node's queue.
+	queues map[string]queueHead
+	// earlier summarizes the applications that come before the present one.
+	earlier earlierApplications
+}
+
+// scope is one application within a decision.
+type scope struct {
+	*decision
+	app *Application
+	// entries is sorted by position. It is empty if the application needs no decision.
+	entries []entry
+	// steps points to the entries of the steps.
+	steps []*entry
+	// isUp is true if any process is starting or running.
+	isUp bool
+	// home is a node on which an application that stays together is up, or nil.
+	home *Node
+	// isKeptDown is true if a failure strategy keeps the application down.
+	isKeptDown bool
+	// repeats lists the steps that must run again before the application starts from nothing.
+	repeats []StepRun
+}
+
+// entry is a process with its ticket, which may be nil, and its verdict.
+type entry struct {
+	*Process
+	ticket   *Ticket
+	traits   traits
+	position int
+	verdict  Verdict
+}
+
+// isLive reports whether the entry has a ticket that others have to reckon with.
+func (e *entry) isLive() bool {
+	return e.ticket != nil && e.verdict.Act != Withdraw && !e.verdict.IsDormant
+}
+
+// isUndecided reports whether the entry has a ticket to which no check has objected so far.
+func (e *entry) isUndecided() bool { return e.ticket != nil && !e.verdict.objects() }
+
+func (d *decision) decideApplication(app *Application) *scope {
+	s := &scope{decision: d, app: app}
+	if len(app.Tickets) == 0 && !slices.ContainsFunc(app.Processes, (*Process).isMissing) {
+		return s
+	}
+	s.entries = listEntries(app)
+	groups := groupByPosition(s.entries, func(e entry) int { return e.position })
+	s.isUp = slices.ContainsFunc(app.Processes, (*Process).isUp)
+	s.home = s.findHome()
+	s.isKeptDown = s.isKeptDownByStrategy()
+	for i := range s.entries {
+		e := &s.entries[i]
+		if e.IsStep {
+			s.steps = append(s.steps, e)
+		}
+		if e.ticket != nil {
+			e.verdict = s.admit(e)
+		}
+	}
+	s.repeats = s.findRepeats()
+	var before predecessors
+	for _, group := range groups {
+		for i := range group {
+			if e := &group[i]; e.ticket == nil {
+				e.verdict = s.judgeWithoutTicket(e, &before)
+			} else if e.isUndecided() {
+				e.verdict = s.judgeTicket(e, &before)
+			}
+		}
+		for i := range group {
+			before.add(s, &group[i])
+		}
+	}
+	return s
+}
+
+// judgeTicket returns the verdict for a ticket that has passed admit.
+func (s *scope) judgeTicket(e *entry, before *predecessors) Verdict {
+	if v := before.checkHalts(e); v.objects() {
+		return v
+	}
+	if v := s.checkOtherApplications(e); v.objects() {
+		return v
+	}
+	if v := s.checkRepeats(e); v.objects() {
+		return v
+	}
+	if v := before.checkOrder(e); v.objects() {
+		return v
+	}
+	switch {
+	case e.isUp():
+		return Verdict{Act: Follow, Reason: Running}
+	case e.Phase == PhaseStopping:
+		return withdraw(StillStopping)
+	case e.isBlockedByFreeze():
+		return withdraw(Frozen)
+	}
+	return s.checkHosts(e)
+}
+
+// judgeWithoutTicket returns the verdict for a process without a ticket. If the process is missing, the reason is the
+// one that a ticket of the kind Returned would get.
+func (s *scope) judgeWithoutTicket(e *entry, before *predecessors) Verdict {
+	v := AtRest(e.Process)
+	isDeferred := e.Want == WantDeferred
+	switch {
+	case !e.isMissing():
+		return v
+	case e.IsFrozen:
+		v.Reason = Frozen
+	case isDeferred && before.unready != nil:
+		return Verdict{Act: Wait, Reason: Halted, Blocker: before.unready}
+	case isDeferred && e.NeedsLease && !s.HasMajority:
+		return waitFor(NoMajority, nil)
+	case isDeferred:
+		return Verdict{Act: Start}
+	default:
+		return s.explainMissing(e, before)
+	}
+	return v
+}
+
+func (s *scope) explainMissing(e *entry, before *predecessors) Verdict {
+	trial := entry{Process: e.Process, ticket: &Ticket{Kind: Returned}, traits: kinds[Returned], position: e.position}
+	reason := s.findObjection(&trial)
+	if reason == None {
+		if v := s.checkHosts(&trial); v.Act == Withdraw {
+			v.Act = Keep
+			return v
+		}
+	}
+	if before.unready != nil && reason != Failed {
+		return Verdict{Act: Keep, Reason: Halted, Blocker: before.unready}
+	}
+	return Verdict{Act: Keep, Reason: cmp.Or(reason, Untriggered)}
+}
+
+func (e *entry) isBlockedByFreeze() bool { return e.IsFrozen && !e.ticket.OverridesFreeze }
+
+// listEntries pairs the processes of an application with their tickets.
+func listEntries(app *Application) []entry {
+	entries := make([]entry, len(app.Processes))
+	for i, p := range app.Processes {
+		entries[i] = entry{Process: p, position: Position(p.Sequence)}
+	}
+	for i := range app.Tickets {
+		t := &app.Tickets[i]
+		if index, isKnown := app.indexOf(t.Process.Process); isKnown {
+			e := &entries[index]
+			e.ticket = t
+			e.traits = t.traits()
+			e.position = t.Position(e.Sequence)
+		}
+	}
+	return entries
+}
+
+func (a *Application) indexOf(name string) (int, bool) {
+	return slices.BinarySearchFunc(a.Processes, name, func(p *Process, name string) int {
+		return cmp.Compare(p.Name.Process, name)
+	})
+}
+
+// groupByPosition sorts list in place, and returns its runs of equal positions.
+func groupByPosition[T any](list []T, position func(T) int) (groups [][]T) {
+	slices.SortStableFunc(list, func(a, b T) int { return cmp.Compare(position(a), position(b)) })
+	for len(list) > 0 {
+		size := 1
+		for size < len(list) && position(list[size]) == position(list[0]) {
+			size++
+		}
+		groups = append(groups, list[:size])
+		list = list[size:]
+	}
+	return groups
+}

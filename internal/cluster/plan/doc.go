@@ -1,0 +1,21 @@
+// Package plan decides when the cluster starts a process that is not a replica. Start reading at [Decide].
+//
+// An event, such as a request or the loss of a node, only issues a [Ticket], which says that a start is wanted. Decide
+// receives the cluster as values, and gives each process a [Verdict]. Package cluster carries out the verdicts for its
+// own tickets, and then asks again. Nodes publish their tickets, so every node can compute the same verdicts to explain
+// them to a user.
+//
+// A ticket passes these checks in order. The first one that objects gives the verdict.
+//
+//  1. Is the start still wanted, and does the ticket's [Kind] allow it? See admission.go.
+//  2. Has a required earlier process failed? See sequence.go.
+//  3. Does another application come first? See lanes.go.
+//  4. Must the application repeat its steps, because nothing of it is left? See repeats.go.
+//  5. Does an earlier process of the application come first? See sequence.go.
+//  6. Which hosts lack a step? See hosts.go.
+//
+// A step is a wait_exit program in a start sequence. It is tied to a host if only one node may run it, or if its
+// application stays on one host.
+//
+// The package does not choose among the nodes that may take a process, and keeps no state.
+package plan

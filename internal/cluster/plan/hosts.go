@@ -1,0 +1,268 @@
+package plan
+
+import "slices"
+
+// A step that is tied to a host, such as a mount, counts only on that host, and only until its node restarts. It then
+// lapses. Before a later program starts there, an application with a start_sequence runs the step again. Any other
+// application may have a step that is not safe to repeat, such as the restore of a backup, so its programs stay off
+// that host.
+
+func (s *scope) isTied(step *Process) bool { return step.isPinnedStep() || s.app.staysTogether() }
+
+// hasNode reports whether any node may take the process now.
+func (s *scope) hasNode(p *Process) bool {
+	if s.app.staysTogether() {
+		return len(s.listNodes(p)) > 0
+	}
+	return slices.ContainsFunc(p.Nodes, func(id string) bool { return s.nodes[id] != nil && s.nodes[id].IsAvailable })
+}
+
+// listNodes returns the nodes that may take the process now. If the application stays together and is up, those are on
+// its host.
+func (s *scope) listNodes(p *Process) (nodes []*Node) {
+	for _, id := range p.Nodes {
+		if n := s.nodes[id]; n != nil && n.IsAvailable && (s.home == nil || n.Host == s.home.Host) {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// findHome returns an available node on which an application that stays together is up, or nil.
+func (s *scope) findHome() *Node {
+	if !s.app.staysTogether() {
+		return nil
+	}
+	for _, p := range s.app.Processes {
+		for _, id := range p.UpOn {
+			if n := s.nodes[id]; n != nil && n.IsAvailable && slices.Contains(p.Nodes, id) {
+				return n
+			}
+		}
+	}
+	return nil
+}
+
+// checkHosts returns the final verdict for a ticket whose turn has come.
+func (s *scope) checkHosts(e *entry) Verdict {
+	obstacles := s.listSkippedNodes(e)
+	steps := s.listTiedSteps(e)
+	if len(steps) == 0 {
+		return Verdict{Act: Start, Obstacles: obstacles}
+	}
+	nodes := s.listNodes(e.Process)
+	if i := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.Nick == e.ticket.OnlyOn }); i >= 0 {
+		nodes = []*Node{&s.Nodes[i]}
+	}
+	var awaited, barred []Obstacle
+	for _, n := range nodes {
+		if slices.ContainsFunc(obstacles, func(o Obstacle) bool { return o.Node == n }) {
+			continue
+		}
+		obstacle, runs := s.checkHost(e, n, steps)
+		isChosen := n.ID == e.ticket.Node
+		switch {
+		case obstacle.Reason == None:
+			continue
+		case obstacle.IsBarred():
+			barred = append(barred, obstacle)
+		case obstacle.Reason == AwaitsHost && isChosen:
+			return obstacle.verdict(Wait)
+		case obstacle.Reason == AwaitsHost:
+			awaited = append(awaited, obstacle)
+		case isChosen:
+			return s.demandSteps(e, obstacle, runs)
+		}
+		obstacles = append(obstacles, obstacle)
+	}
+	switch hasFreeNode := len(awaited)+len(barred) < len(nodes); {
+	case !hasFreeNode && len(awaited) > 0:
+		return awaited[0].verdict(Wait)
+	case !hasFreeNode && len(barred) > 0:
+		return barred[0].verdict(Withdraw)
+	}
+	return Verdict{Act: Start, Obstacles: obstacles}
+}
+
+func (o Obstacle) verdict(act Act) Verdict {
+	return Verdict{Act: act, Reason: o.Reason, Blocker: o.Step, Node: o.Node, IsUnwatched: o.isUnwatched}
+}
+
+// demandSteps returns the verdict for a ticket whose chosen host lacks steps that may run.
+func (s *scope) demandSteps(e *entry, obstacle Obstacle, runs []StepRun) Verdict {
+	switch {
+	case e.NeedsLease && !s.IsSettled:
+		return waitFor(AwaitsAgreement, nil)
+	case e.NeedsLease && !s.HasMajority:
+		return withdraw(NoMajority)
+	}
+	v := obstacle.verdict(Wait)
+	v.Steps = runs
+	return v
+}
+
+// listSkippedNodes returns the nodes on which a repeated step need not run, because it has succeeded there since the
+// node started.
+func (s *scope) listSkippedNodes(e *entry) (skipped []Obstacle) {
+	if !e.ticket.IsRepeat {
+		return nil
+	}
+	for _, n := range s.listNodes(e.Process) {
+		if hasSucceededOn(e.Process, n) {
+			skipped = append(skipped, Obstacle{Node: n, Reason: Finished})
+		}
+	}
+	return skipped
+}
+
+func hasSucceededOn(step *Process, n *Node) bool {
+	return slices.Contains(step.SucceededOn, n.ID) || slices.Contains(n.ReplacedSteps, step.Name)
+}
+
+// listTiedSteps returns the tied steps that concern a ticket: those of the earlier applications, and the earlier ones of
+// its own. If a whole application moves, the steps after the ticket's process concern it too.
+func (s *scope) listTiedSteps(e *entry) []*entry {
+	if !s.app.IsManaged {
+		return nil
+	}
+	steps := slices.Clip(s.earlier.steps)
+	for _, step := range s.steps {
+		if step.Process == e.Process || !s.isTied(step.Process) {
+			continue
+		}
+		movesWhole := e.traits.restores && s.app.staysTogether() && !s.isUp
+		if step.Sequence < e.position || step.IsDone && movesWhole {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// listStepsForLaterApplications returns the pinned steps of the application, unless a user has stopped it.
+func (s *scope) listStepsForLaterApplications() (steps []*entry) {
+	entries := s.entries
+	if len(entries) == 0 {
+		entries = listEntries(s.app)
+		groupByPosition(entries, func(e entry) int { return e.position })
+	}
+	isWanted := slices.ContainsFunc(s.app.Processes, (*Process).isDesired)
+	for i := range entries {
+		if e := &entries[i]; e.isPinnedStep() && (isWanted || !e.isStoppedByUser()) {
+			steps = append(steps, e)
+		}
+	}
+	return steps
+}
+
+// checkHost returns what keeps a ticket from a node, and the steps that have to run there. The strongest reason wins.
+func (s *scope) checkHost(e *entry, n *Node, steps []*entry) (obstacle Obstacle, runs []StepRun) {
+	for _, step := range steps {
+		runner := s.findRunner(step.Process, n)
+		if runner == nil {
+			continue
+		}
+		found := Obstacle{Node: n, Reason: s.judgeLapsedStep(e, step, runner), Step: step.Process}
+		switch {
+		case found.IsBarred():
+			return found, nil
+		case found.Reason == NeedsStep:
+			runs = append(runs, StepRun{Step: step.Process, Node: runner})
+			if len(runs) == 1 {
+				obstacle = found
+			}
+		case found.Reason == AwaitsHost && obstacle.Reason == None:
+			obstacle = found
+			obstacle.isUnwatched = !step.isLive()
+		}
+	}
+	return obstacle, runs
+}
+
+// findRunner returns the node on which a step must run to prepare the host of n. It returns nil if the step is not tied
+// to that host, or has already prepared it.
+func (s *scope) findRunner(step *Process, n *Node) (runner *Node) {
+	isTiedToNode := !step.isPinnedStep() && s.app.staysOnOneNode()
+	for _, id := range step.Nodes {
+		m := s.nodes[id]
+		if m == nil || !m.IsUp || m.Host != n.Host || isTiedToNode && m != n {
+			continue
+		}
+		if hasSucceededOn(step, m) {
+			return nil
+		}
+		if m.IsAvailable && (runner == nil || m == n) {
+			runner = m
+		}
+	}
+	return runner
+}
+
+// judgeLapsedStep returns what a step that has not succeeded on a host means for a ticket, or None if it does not
+// matter there.
+func (s *scope) judgeLapsedStep(e, step *entry, runner *Node) Reason {
+	isOwn := step.Name.Group == s.app.Name
+	wasTried := slices.Contains(s.app.Tried, step.Name)
+	hasFailed := wasTried || slices.Contains(step.FailedOn, runner.ID)
+	// A user may start single programs out of order, so only a step that has succeeded before concerns such a start.
+	needsEarlierSuccess := !isOwn || e.ticket.Kind.IsRequest() && e.ticket.Kind != Rollout || e.Sequence <= 0
+	switch {
+	case isOwn && step.Sequence >= e.position && step.isLive():
+		return None
+	case step.isLive() && step.ticket.IsRepeat && step.verdict.Reason == AwaitsApplication && !wasTried:
+		return NeedsStep // A ticket of the kind Step does not wait for other applications.
+	case step.isLive() && (isOwn || step.ticket.IsRepeat || step.ticket.IsCold() && !e.ticket.Kind.IsRequest()):
+		return AwaitsHost
+	case step.isLive():
+		return None
+	case isOwn && !wasTried && slices.Contains(step.UpOn, runner.ID):
+		return AwaitsHost
+	case !step.IsDone && (step.Want == WantNothing || needsEarlierSuccess && !wasTried):
+		return None
+	case !hasFailed && (step.IsDone || !step.isStoppedByUser()) && (!isOwn || s.mayRepeatSteps(e, runner)):
+		return NeedsStep
+	case !isOwn || !step.HoldsUp || step.Sequence >= e.position:
+		return None // A failure halts only the later programs of its own application.
+	case hasFailed || !step.IsDone:
+		return StepFailed
+	case s.hasRunOnHost(e.Process, runner):
+		return None // A user has forced the first start of the program on this host.
+	}
+	return StepLapsed
+}
+
+// mayRepeatSteps reports whether a ticket may cause the steps of its own application to run on a node.
+func (s *scope) mayRepeatSteps(e *entry, n *Node) bool {
+	if s.app.Sequence > 0 || e.traits.runsSteps {
+		return true
+	}
+	last := s.nodes[e.LastNode]
+	changesHost := last == nil || last.Host != n.Host
+	return s.app.staysTogether() && e.traits.moves && changesHost
+}
+
+func (s *scope) hasRunOnHost(p *Process, n *Node) bool {
+	return slices.ContainsFunc(p.RanOn, func(id string) bool { return s.nodes[id] != nil && s.nodes[id].Host == n.Host })
+}
+
+// preparesAtOnce reports whether a pinned step runs as soon as its node has returned. That is the case unless the step
+// serves only the later programs of its own application, which run it when they need it.
+func (s *scope) preparesAtOnce(e *entry) bool {
+	if s.app.Sequence <= 0 || !e.isPinnedStep() {
+		return false
+	}
+	n := s.nodes[e.Nodes[0]]
+	if n == nil || !n.IsAvailable || hasSucceededOn(e.Process, n) {
+		return false
+	}
+	isLaterService := func(p *Process) bool { return p.Sequence > e.Sequence && !p.IsStep }
+	return !slices.ContainsFunc(s.app.Processes, isLaterService) || s.hasLaterApplicationOn(n)
+}
+
+// hasLaterApplicationOn reports whether an application that starts after the present one may run on the host of n.
+func (s *scope) hasLaterApplicationOn(n *Node) bool {
+	isOnHost := func(id string) bool { return s.nodes[id] != nil && s.nodes[id].Host == n.Host }
+	mayRunThere := func(p *Process) bool { return slices.ContainsFunc(p.Nodes, isOnHost) }
+	return slices.ContainsFunc(s.Applications, func(other Application) bool {
+		return Position(other.Sequence) > s.app.Sequence && other.IsManaged && slices.ContainsFunc(other.Processes, mayRunThere)
+	})
+}

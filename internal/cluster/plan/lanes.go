@@ -1,0 +1,123 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+)
+
+// A lane says for which other applications a ticket waits. No ticket does so once its sequence has begun.
+type lane int
+
+const (
+	// coldLane waits for all starts of the earlier applications.
+	coldLane lane = iota
+	// repairLane waits for the repairs of the earlier applications, but not while those wait for a step, a lease or
+	// a dependency.
+	repairLane
+	// promptLane waits like a repair, but is none.
+	promptLane
+	// updateLane waits like a repair, and in the same way for the updates of the earlier applications.
+	updateLane
+	// queueLane waits for the applications that users have started before on the same node.
+	queueLane
+)
+
+// earlierApplications summarizes the applications that come before a position in the start order.
+type earlierApplications struct {
+	// start, repair and update each hold the first process that others in the lane of that name wait for, or nil.
+	start, repair, update *Process
+	awaitsStrategy        bool
+	// steps lists the pinned steps, which prepare their hosts for the later applications too.
+	steps []*entry
+}
+
+// add records an application whose processes have their verdicts.
+func (a *earlierApplications) add(s *scope) {
+	if s.app.Sequence <= 0 {
+		return
+	}
+	a.awaitsStrategy = a.awaitsStrategy || s.app.AwaitsStrategy
+	for i := range s.entries {
+		e := &s.entries[i]
+		if !e.isLive() {
+			continue
+		}
+		noteFirst(&a.start, e, true)
+		noteFirst(&a.repair, e, e.traits.lane == repairLane && s.makesProgress(e))
+		noteFirst(&a.update, e, e.traits.lane == updateLane && s.makesProgress(e))
+	}
+	if slices.ContainsFunc(s.app.Processes, (*Process).isPinnedStep) {
+		a.steps = append(a.steps, s.listStepsForLaterApplications()...)
+	}
+}
+
+// makesProgress reports whether a live ticket is about to end within the time limits of its program.
+func (s *scope) makesProgress(e *entry) bool {
+	switch {
+	case e.verdict.Reason == AwaitsStop:
+		return !s.app.IsLocked
+	case e.verdict.Act == Wait:
+		return false
+	}
+	return !e.IsStep && !e.WaitsForOthers
+}
+
+// checkOtherApplications makes a ticket wait for the applications that come first in its lane.
+func (s *scope) checkOtherApplications(e *entry) Verdict {
+	if e.ticket.HasBegun {
+		return Verdict{}
+	}
+	var blocker *Process
+	switch e.traits.lane {
+	case coldLane:
+		// The restart of the earlier application needs its capacity back.
+		if s.earlier.awaitsStrategy {
+			return waitFor(AwaitsStrategy, nil)
+		}
+		blocker = s.earlier.start
+	case repairLane, promptLane:
+		blocker = s.earlier.repair
+	case updateLane:
+		blocker = cmp.Or(s.earlier.repair, s.earlier.update)
+	case queueLane:
+		if head := s.queues[e.ticket.Owner]; head.ticket.Process.Group != s.app.Name {
+			blocker = head.process
+		}
+	}
+	if blocker == nil {
+		return Verdict{}
+	}
+	return waitFor(AwaitsApplication, blocker)
+}
+
+// queueHead is the ticket that is first in the queue lane of a node.
+type queueHead struct {
+	ticket  *Ticket
+	process *Process
+}
+
+func findQueueHeads(apps []Application) map[string]queueHead {
+	heads := map[string]queueHead{}
+	for i := range apps {
+		for j := range apps[i].Tickets {
+			t := &apps[i].Tickets[j]
+			if t.Kind != Whole || t.IsRepair {
+				continue
+			}
+			index, isKnown := apps[i].indexOf(t.Process.Process)
+			if !isKnown {
+				continue
+			}
+			candidate := queueHead{ticket: t, process: apps[i].Processes[index]}
+			if head, hasHead := heads[t.Owner]; !hasHead || candidate.precedes(head) {
+				heads[t.Owner] = candidate
+			}
+		}
+	}
+	return heads
+}
+
+func (h queueHead) precedes(other queueHead) bool {
+	bySerial := cmp.Compare(h.ticket.Serial, other.ticket.Serial)
+	return cmp.Or(bySerial, cmp.Compare(h.process.Sequence, other.process.Sequence)) < 0
+}

@@ -1,0 +1,186 @@
+package plan
+
+import "github.com/supvisors/supvisors/internal/process"
+
+// A Ticket says that the start of a process is wanted. It lasts until the process is ready, or until the start has
+// failed or was withdrawn. Nodes send tickets to each other, and hand them over in an upgrade.
+type Ticket struct {
+	Process process.Namespec `json:"process"`
+	Kind    Kind             `json:"kind"`
+	// Owner is the node that holds the ticket. The receiver of a ticket fills it in.
+	Owner string `json:"-"`
+	// Serial orders the starts of whole applications that users have requested from one node.
+	Serial int `json:"serial,omitempty"`
+	// OnlyOn is the nick of the only node on which the process may start, whatever the rules allow, or "".
+	OnlyOn string `json:"only_on,omitempty"`
+	// Node is the node that the owner has chosen, or "".
+	Node string `json:"node,omitempty"`
+
+	// IsRepair is true if the process was running before, as in a restart. Some kinds are always repairs.
+	IsRepair bool `json:"repair,omitempty"`
+	// IsRepeat is true if the process is a step that had succeeded, and no user has asked to run it again.
+	IsRepeat bool `json:"repeat,omitempty"`
+	// IsResumed is true if the ticket continues a sequence whose earlier part its owner has not seen.
+	IsResumed bool `json:"resumed,omitempty"`
+	// OverridesStop and OverridesFreeze are true if the ticket applies in spite of an earlier stop or freeze.
+	OverridesStop   bool `json:"overrides_stop,omitempty"`
+	OverridesFreeze bool `json:"overrides_freeze,omitempty"`
+
+	// AwaitsStop is true until the owner has finished stopping the application, as in a restart.
+	AwaitsStop bool `json:"awaits_stop,omitempty"`
+	// IsRetry is true if the ticket was under way before, and the process has failed on its node or was lost with it.
+	IsRetry bool `json:"retry,omitempty"`
+	// IsInterrupted is true if an update or a restart has stopped the process while the ticket was under way.
+	IsInterrupted bool `json:"interrupted,omitempty"`
+	// HasBegun is true once the sequence of the ticket has started a process. It then waits for no other application.
+	HasBegun bool `json:"begun,omitempty"`
+	// IsUnderWay is true once Node has been ordered to start the process, or was found to run it.
+	IsUnderWay bool `json:"under_way,omitempty"`
+}
+
+// Kind says which event has issued a ticket. Of two tickets for one process, that with the higher Kind is kept. The
+// numbers are part of the protocol between nodes.
+type Kind int
+
+// The kinds of tickets that the cluster issues by itself.
+const (
+	Returned Kind = 10 // A node that may run the process accepts processes again.
+	Created  Kind = 20 // An update has created or replaced the process.
+	Sequence Kind = 30 // After an election, the application has never run or has a failure.
+	Rebuild  Kind = 40 // A failover has found the whole application down.
+	Deferred Kind = 45 // A sequence continues, because the required process that it has waited for is ready.
+	Step     Kind = 50 // Another ticket needs this step to run again.
+	Failover Kind = 60 // The process was lost or has failed, or a conciliation restarts it.
+	Drain    Kind = 70 // The process leaves a draining node.
+)
+
+// The kinds of tickets that requests issue. The strategy RESTART_APPLICATION also uses Whole.
+const (
+	Rollout  Kind = 100 // A roll-out starts what should run.
+	Single   Kind = 110 // A user starts or restarts one process.
+	Group    Kind = 120 // A user starts or restarts some processes in the order of their sequence.
+	Complete Kind = 130 // A user starts what a partly running application lacks.
+	Whole    Kind = 140 // A user starts or restarts the whole application.
+	Rerun    Kind = 150 // A user repeats the automatic start of the applications.
+)
+
+// A force says how much a ticket overrides. Each level includes those before it.
+type force int
+
+const (
+	// startsMissing starts only a process that should run, is down through no fault of its own, and has a node.
+	startsMissing force = iota
+	// retriesServices also starts a process that has failed, unless it is a step.
+	retriesServices
+	// retriesSteps also starts a step that has failed.
+	retriesSteps
+	// startsAll also starts a process that has finished.
+	startsAll
+)
+
+// A patience says for which earlier processes of its application a ticket waits, apart from those with tickets.
+type patience int
+
+const (
+	awaitsNothing       patience = iota
+	awaitsRequiredSteps          // The ticket waits for required steps that are running.
+	awaitsAll                    // The ticket waits for all steps that are running, and all processes that are starting.
+)
+
+// A halt says which required earlier processes end a ticket if they are down.
+type halt int
+
+const (
+	neverHalts      halt = iota
+	haltsAtSteps         // Steps that have not succeeded end the ticket.
+	haltsAtFailures      // Processes that have failed end the ticket.
+	haltsAtMissing       // Processes that should run end the ticket, and so do steps that a user has interrupted.
+)
+
+// traits describes one Kind.
+type traits struct {
+	lane     lane
+	force    force
+	patience patience
+	halt     halt
+	// restores is true if the ticket may follow the loss of a node, and so may cause steps to run again.
+	restores bool
+	// moves is true if the ticket may take an application without a start_sequence to another host.
+	moves bool
+	// runsSteps is true if a user has asked for the steps of the application too.
+	runsSteps bool
+}
+
+var kinds = map[Kind]traits{
+	Returned: {lane: coldLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing, restores: true},
+	Created:  {lane: updateLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing},
+	Sequence: {lane: coldLane, force: retriesServices, patience: awaitsAll, halt: haltsAtSteps, restores: true},
+	Rebuild: {
+		lane: repairLane, force: retriesServices, patience: awaitsAll, halt: haltsAtSteps, restores: true, moves: true,
+	},
+	Deferred: {lane: updateLane, force: startsAll, patience: awaitsAll, restores: true, moves: true},
+	Step:     {lane: promptLane, force: startsAll, patience: awaitsRequiredSteps, runsSteps: true},
+	Failover: {lane: repairLane, force: startsAll, patience: awaitsRequiredSteps, restores: true, moves: true},
+	Drain:    {lane: repairLane, force: startsAll, patience: awaitsRequiredSteps, restores: true, moves: true},
+	Rollout:  {lane: updateLane, force: retriesSteps, patience: awaitsAll},
+	Single:   {lane: promptLane, force: startsAll, patience: awaitsNothing},
+	Group:    {lane: promptLane, force: startsAll, patience: awaitsAll},
+	Complete: {lane: promptLane, force: retriesSteps, patience: awaitsAll, halt: haltsAtFailures, runsSteps: true},
+	Whole:    {lane: queueLane, force: startsAll, patience: awaitsAll, runsSteps: true},
+	Rerun:    {lane: coldLane, force: startsAll, patience: awaitsAll, runsSteps: true},
+}
+
+// traits returns the traits of the ticket's kind, as its flags change them.
+func (t *Ticket) traits() traits {
+	result := kinds[t.Kind]
+	if t.IsRepair {
+		result.lane = repairLane
+	}
+	if t.IsResumed && result.patience == awaitsAll {
+		result.halt = max(result.halt, haltsAtFailures)
+	}
+	if t.IsRetry || t.IsInterrupted {
+		// The ticket has had its turn, so neither its own failure nor the state of earlier processes ends it.
+		result.force = startsAll
+		result.patience = awaitsNothing
+		result.halt = neverHalts
+		result.restores = true
+	}
+	return result
+}
+
+// IsRequest reports whether a client has asked for tickets of this kind.
+func (k Kind) IsRequest() bool { return k >= Rollout }
+
+// IsAutomatic reports whether tickets of this kind only compare the desired state with the actual one. They give way to
+// everything else that is changing their application.
+func (k Kind) IsAutomatic() bool { return k <= Sequence }
+
+// IsCold reports whether the ticket follows the start order of the applications.
+func (t *Ticket) IsCold() bool { return t.traits().lane == coldLane }
+
+// BeginsWith reports whether two tickets of one application belong to the same sequence.
+func (t *Ticket) BeginsWith(other *Ticket) bool { return t.traits().lane == other.traits().lane }
+
+// Position returns the place of the ticket within its application, given the start_sequence of its process. As in
+// Supvisors, a request starts the processes without a start_sequence first.
+func (t *Ticket) Position(sequence int) int {
+	if t.Kind.IsRequest() {
+		return max(sequence, 0)
+	}
+	return Position(sequence)
+}
+
+// YieldsTo reports whether a ticket waits for the end of another node's ticket for the same process. Two requests do not
+// wait for each other, because the later one finds the process started.
+func (t *Ticket) YieldsTo(other *Ticket) bool {
+	switch {
+	case t.IsUnderWay:
+		return false
+	case t.IsInterrupted:
+		return other.IsRepair
+	case t.Kind.IsRequest():
+		return false
+	}
+	return other.IsUnderWay || other.Kind > t.Kind
+}

@@ -1,0 +1,175 @@
+package plan
+
+import "fmt"
+
+// A Verdict says what happens to one process now, and why.
+type Verdict struct {
+	Process *Process
+	Act     Act
+	Reason  Reason
+	// Blocker is the process that the reason names, or nil.
+	Blocker *Process
+	// Node is the node that the reason names, or nil.
+	Node *Node
+	// IsDormant is true if an automatic ticket waits for something else to finish changing its application. Nothing
+	// waits for such a ticket, and it does not count as work in progress.
+	IsDormant bool
+
+	// IsUnwatched is true if the ticket waits for a Blocker that is starting without a ticket. The owner then issues
+	// one, so that the wait gets a deadline.
+	IsUnwatched bool
+	// Steps lists the steps that need a ticket, for the reason NeedsStep.
+	Steps []StepRun
+	// Obstacles lists the nodes that are not ready for the process, for the act Start.
+	Obstacles []Obstacle
+}
+
+// Act is what the owner of a ticket has to do.
+type Act int
+
+// The values of Act.
+const (
+	// Keep leaves the process as it is. It has no ticket, or its ticket is under way.
+	Keep Act = iota
+	// Start starts the process. If the process has no ticket, the Master issues one.
+	Start
+	// Follow waits for the run that the process has already, in place of a new one.
+	Follow
+	// Wait keeps the ticket for later.
+	Wait
+	// Withdraw ends the ticket.
+	Withdraw
+)
+
+// Reason says why a process does not start now.
+type Reason int
+
+// These reasons mean that no start is needed.
+const (
+	None          Reason = iota
+	Running              // The process is up, or is being started.
+	NotWanted            // Neither the rules nor a user have asked for the process.
+	StoppedByUser        // A user has stopped the process or its application.
+	Finished             // The process has done its work.
+	Disabled             // The program is disabled on all its nodes.
+
+	// These reasons keep a process down.
+
+	Untriggered       // No event has issued a ticket.
+	Failed            // The process has failed, and no strategy starts it again.
+	StoppedByStrategy // A failure strategy or a conciliation has stopped the process or its application.
+	StillStopping     // The last run has not ended.
+	Frozen            // A lost node may still run the process.
+	NoNode            // No node that may run the process is available.
+	NoMajority        // The process needs a lease, which this side of a network partition cannot grant.
+	Halted            // The required earlier process Blocker is not ready.
+	StepFailed        // The required step Blocker has not succeeded on the host of Node.
+	StepLapsed        // The same, but the step is not repeated because the application has no start_sequence.
+
+	// These reasons end by themselves.
+
+	AwaitsElection    // The nodes have to agree on a Master.
+	AwaitsAgreement   // The nodes have to agree on which of them are lost.
+	AwaitsStop        // Processes of the application are stopping.
+	AwaitsStrategy    // A failure strategy is about to stop or restart the application, or an earlier one.
+	AwaitsUpdate      // An update or a roll-out is changing the application.
+	AwaitsApplication // Blocker belongs to an application that starts first.
+	AwaitsEarlier     // Blocker comes earlier in the start sequence.
+	AwaitsHost        // The step Blocker is preparing the host of Node.
+	NeedsStep         // The step Blocker has to run first.
+)
+
+// A StepRun is a step that has to run. Node is nil if the rules choose the node.
+type StepRun struct {
+	Step *Process
+	Node *Node
+}
+
+// An Obstacle is a node that cannot take a process at once.
+type Obstacle struct {
+	Node *Node
+	// Reason is one of these values:
+	//
+	//   - NeedsStep or AwaitsHost: the process may start on the node after Step.
+	//   - StepFailed or StepLapsed: the process must not start on the node.
+	//   - Finished: the process is a step that need not run, if the rules choose this node.
+	Reason Reason
+	Step   *Process
+
+	isUnwatched bool
+}
+
+// IsBarred reports whether the process must not start on the node.
+func (o Obstacle) IsBarred() bool { return o.Reason == StepFailed || o.Reason == StepLapsed }
+
+// String says what is wrong with a barred node.
+func (o Obstacle) String() string {
+	return "the required step " + o.Step.Name.String() + " has not succeeded on its host"
+}
+
+var reasonTexts = map[Reason]string{
+	None:              "the cluster is about to start it",
+	Running:           "it is being started",
+	NotWanted:         "neither the rules nor a user have asked for it",
+	StoppedByUser:     "a user has stopped it or its application",
+	Finished:          "it has finished earlier, so the cluster does not start it again",
+	Disabled:          "it is disabled",
+	Untriggered:       "no strategy starts it",
+	Failed:            "it has failed",
+	StoppedByStrategy: "the cluster has stopped it after a failure, a conflict or a drain",
+	StillStopping:     "it has not stopped",
+	Frozen:            "it is frozen, because a lost node may still run it",
+	NoNode:            "no node that may run it is available",
+	NoMajority:        "it needs a lease, and the cluster waits for a majority of the voters before it repeats a step",
+	AwaitsElection:    "it waits until the nodes have agreed on a Master",
+	AwaitsAgreement:   "it waits until the nodes agree on which of them are lost",
+	AwaitsStop:        "it waits for processes of its application to stop",
+	AwaitsStrategy:    "it waits for a failure strategy that is about to stop or restart an application",
+	AwaitsUpdate:      "it waits for the end of an update of its application",
+}
+
+// String returns the reason as a clause for users.
+func (v Verdict) String() string {
+	switch v.Reason {
+	case Halted:
+		return fmt.Sprintf("it starts after %s, which is required and is %s", v.Blocker.Name, v.Blocker.Shown)
+	case StepFailed:
+		return fmt.Sprintf("the required step %s has not succeeded on %s", v.Blocker.Name, v.Node.Nick)
+	case StepLapsed:
+		return fmt.Sprintf("the required step %s has not run since %s started, and the cluster repeats no step of an "+
+			"application without a start_sequence", v.Blocker.Name, v.Node.Nick)
+	case AwaitsApplication:
+		return fmt.Sprintf("%s, because the application %s starts first", describeWait(v.Blocker), v.Blocker.Name.Group)
+	case AwaitsEarlier, NeedsStep:
+		return describeWait(v.Blocker)
+	case AwaitsHost:
+		return fmt.Sprintf("%s, which prepares %s", describeWait(v.Blocker), v.Node.Nick)
+	}
+	return reasonTexts[v.Reason]
+}
+
+func describeWait(p *Process) string {
+	if p.IsStep {
+		return "the start sequence waits for " + p.Name.String() + " to exit (wait_exit)"
+	}
+	return "the start sequence waits for " + p.Name.String() + " to be RUNNING"
+}
+
+// Remedy returns what a user can do about a step that keeps the process from its host, and "" for other reasons.
+func (v Verdict) Remedy() string {
+	if v.Reason != StepLapsed && v.Reason != StepFailed {
+		return ""
+	}
+	return fmt.Sprintf("if the step is safe to repeat, run supervisorctl start --nodes %s %s and then start the "+
+		"program; supervisorctl start --nodes %[1]s %[3]s starts it without the step",
+		v.Node.Nick, v.Blocker.Name, v.Process.Name)
+}
+
+func withdraw(reason Reason) Verdict { return Verdict{Act: Withdraw, Reason: reason} }
+
+func waitFor(reason Reason, blocker *Process) Verdict {
+	return Verdict{Act: Wait, Reason: reason, Blocker: blocker}
+}
+
+// objects reports whether a check has given a verdict. The zero Verdict lets the ticket pass.
+func (v *Verdict) objects() bool { return v.Reason != None }
