@@ -132,7 +132,7 @@ type control struct {
 	ControlReplicas
 	by         caller.Caller
 	selections []selection
-	// before holds the selected replicas as they were when the request arrived.
+	// before holds the selected replicas as they were when the request arrived, or when a restart found their old child.
 	before map[controlledID]ReplicaView
 	// restart is nil for the other verbs.
 	restart *replicaRestart
@@ -201,6 +201,7 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 	}
 	if r.Verb == VerbRestart {
 		ctl.restart = newReplicaRestart(s, ctl, &request.claimant)
+		ctl.restart.noteEarlierCopies()
 		first := len(request.records)
 		request.records = append(request.records, s.beginRestartRecords(ctl)...)
 		ctl.restart.records = request.records[first:]

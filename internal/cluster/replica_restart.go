@@ -26,6 +26,9 @@ type replicaRestart struct {
 	control   *control
 	claimant  *claimant
 	targets   map[controlledID]*restartTarget
+	// earlier holds all copies of the selected programs as they were when the request arrived, including surplus ones.
+	// Its keys always name the node.
+	earlier   map[controlledID]ReplicaView
 	lockWaits lockWaits
 	spares    requestedSpares
 	// trials has an entry for each program to which the restart brings changed secrets.
@@ -42,7 +45,7 @@ type restartTarget struct {
 	layout  *layout
 	replica *replica
 	view    ReplicaView
-	// isOld is true while the replica has the child that it had when the request arrived.
+	// isOld is true while the replica has a child that the restart has to replace.
 	isOld bool
 	// needsRun is true for a running manual task until the restart has asked for the next run.
 	needsRun bool
@@ -118,6 +121,17 @@ func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaR
 	return r
 }
 
+// noteEarlierCopies remembers the copies that exist when a user's request arrives.
+func (r *replicaRestart) noteEarlierCopies() {
+	r.earlier = map[controlledID]ReplicaView{}
+	for _, sel := range r.control.selections {
+		p := r.scheduler.layoutOf(sel.program).view
+		for _, v := range slices.Concat(p.Replicas, p.Surplus) {
+			r.earlier[controlledID{name: v.Name, node: v.Identifier}] = v
+		}
+	}
+}
+
 // advance orders the stops that are due, and extends the timeout in state while the restart waits for an update lock.
 func (r *replicaRestart) advance(state *requestState) {
 	targets := r.spareUnreachable(r.observe())
@@ -158,15 +172,16 @@ func (r *replicaRestart) observe() (targets []*restartTarget) {
 		}
 		for _, v := range matching(l.view.RegularReplicas(), sel.has) {
 			id := l.controlledID(v)
-			t := r.targets[id]
 			current := l.byID[copyID{node: s.byID[id.node], name: v.Name.Process}]
-			if t == nil || current == nil {
+			if current == nil {
 				continue
 			}
-			if r.control.InTurn && !isSameRun(r.control.before[id], v) && r.isMissedBy(l, current) {
-				// Another old child has taken over, such as one from the other side of a partition.
-				r.control.before[id] = v
-				*t = restartTarget{}
+			if !isSameRun(r.control.before[id], v) && r.hasOldChild(l, current, v) {
+				r.adoptOldChild(id, v)
+			}
+			t := r.targets[id]
+			if t == nil {
+				continue
 			}
 			t.layout = l
 			t.replica = current
@@ -175,6 +190,23 @@ func (r *replicaRestart) observe() (targets []*restartTarget) {
 		}
 	}
 	return targets
+}
+
+// hasOldChild reports whether the child of a replica already ran when the request arrived, or began without knowing of
+// the restart. v is the view of the replica.
+func (r *replicaRestart) hasOldChild(l *layout, current *replica, v ReplicaView) bool {
+	return isSameRun(r.earlier[controlledID{name: v.Name, node: v.Identifier}], v) || r.isMissedBy(l, current)
+}
+
+// adoptOldChild makes the restart replace an old child that has become a replica since the request arrived. For
+// example, its node was reserved or on the other side of a partition, or a scale has raised the count again.
+func (r *replicaRestart) adoptOldChild(id controlledID, v ReplicaView) {
+	needsRun := v.IsRunningTask
+	if t := r.targets[id]; t != nil {
+		needsRun = t.needsRun // A restart asks for at most one run of each replica.
+	}
+	r.control.before[id] = v
+	r.targets[id] = &restartTarget{needsRun: needsRun}
 }
 
 // spareUnreachable abandons the restart of each old child whose node the Master has been unable to send orders to for

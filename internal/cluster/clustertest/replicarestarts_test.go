@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -108,6 +109,55 @@ func TestRestartReplacesChildWhoseLaunchBeganEarlier(t *testing.T) {
 	l.began = l.w.now
 	l.wantRestart("mail:send", "ok", "ok", "ok")
 	l.wantRunning(0, 3)
+}
+
+// wantRunningAtSuccess sends a restart, calls meanwhile, and checks the replicas as they were at the successful reply.
+func (l *restartLab) wantRunningAtSuccess(request cluster.ControlReplicas, meanwhile func(), old, restarted int) {
+	l.t.Helper()
+	var reply *cluster.Reply
+	l.w.Node("n2").requestWithCallback(request, func(r cluster.Reply) { reply = &r })
+	meanwhile()
+	for end := l.w.now + longQuietTime; reply == nil; {
+		if !l.w.runNextEvent(end) {
+			l.t.Fatalf("%+v gets no reply", request)
+		}
+	}
+	if err := cmp.Or(reply.Err, cluster.CombineOutcomes(reply.Result.([]cluster.ReplicaOutcome))); err != nil {
+		l.t.Fatalf("%+v: %v", request, err)
+	}
+	l.wantRunning(old, restarted)
+}
+
+func TestRestartReachesNodeThatReturnsMeanwhile(t *testing.T) {
+	for _, inTurn := range []bool{true, false} {
+		l := &restartLab{replicaLab: newReplicaLab(t)}
+		l.addProgram("mail:send", process.ReplicaOptions{IsOnAllNodes: true}, Program{StartSecs: 20}, l.w.nodes)
+		l.boot()
+		l.w.Partition(nil, []string{"n3"})
+		l.w.Run(time.Minute)
+		l.began = l.w.now
+		request := restartInTurn("mail:send")
+		request.InTurn = inTurn
+		l.wantRunningAtSuccess(request, l.w.Heal, 0, 3)
+	}
+}
+
+// TestRestartReachesDuplicateThatTakesOver restarts a single replica, so that no stored restart marks the old children.
+func TestRestartReachesDuplicateThatTakesOver(t *testing.T) {
+	l := newRestartLab(t, process.ReplicaOptions{Count: 3})
+	l.maySplit = true
+	l.w.Partition(nil, []string{"n3"})
+	l.w.Run(time.Minute)
+	l.w.Node("n1").Lock("mail", true)
+	l.w.Node("n2").Lock("mail", true)
+	l.w.Run(time.Second)
+	l.w.Heal()
+	l.w.Run(time.Minute)
+	l.wantNodes(l.send, "n1 n2 n1+n3")
+	l.began = l.w.now
+	request := restartInTurn("mail:send_2")
+	request.InTurn = false
+	l.wantRunningAtSuccess(request, func() {}, 2, 1)
 }
 
 func TestRestartInTurnHaltsAtFailure(t *testing.T) {

@@ -267,9 +267,17 @@ func TestSimulationSpares(t *testing.T) {
 		w, err := s.Run()
 		fmt.Print(w.Transcript())
 		if err != nil {
-			t.Errorf("-seeds 1 -first %d: %v", *first+n, err)
+			t.Errorf("-seeds 1 -first %d: %v\nThe story, for testdata/stories/spares:\n%s", *first+n, err, s.Story)
 		}
 	}
+}
+
+// TestRegressionsSpares plays the stored stories, which once revealed bugs.
+func TestRegressionsSpares(t *testing.T) {
+	storytest.Replay(t, "testdata/stories/spares", func(t *testing.T, story *storytest.Choices) error {
+		_, err := Replicas{Story: story, Rules: simRules(t), Quiet: true, HasDomains: true}.Run()
+		return err
+	})
 }
 
 // TestPlantedInSpares is like TestPlanted, for the spare of a restart or a drain.
