@@ -232,6 +232,8 @@ func (b *replicaBacklog) addReplica(v *cluster.View, change *cluster.ReplicaChan
 	switch text := r.Name.Process + ": " + r.Reason; {
 	case r.IsStopped, r.Progress == cluster.ReplicaReady && !r.WillMove:
 	case r.Nick == "" && slices.Contains(change.Pending, r.Index):
+	case r.HeldBack != "":
+		b.stuck = append(b.stuck, r.Name.Process+" cannot leave "+r.Nick+": "+r.HeldBack)
 	case (isStuck || isCrashing) && slices.Contains(change.Down, r.Index):
 		b.tolerated = append(b.tolerated, text)
 	case isStuck:

@@ -35,3 +35,24 @@ func TestRolloutDoesNotAwaitReplicasOutOfReach(t *testing.T) {
 		}
 	}
 }
+
+// The simulation of apps relies on this rule, and has a copy of it in clustertest/apptasks.go.
+func TestRolloutDoesNotAwaitReplicaThatCannotMove(t *testing.T) {
+	holder := &cluster.InstanceView{
+		Identity: cluster.Identity{Identifier: "n3:9001", Nick: "n3"},
+		State:    cluster.InstanceRunning,
+	}
+	v := &cluster.View{Self: holder, Instances: []*cluster.InstanceView{holder}}
+	replica := cluster.ReplicaView{
+		Identifier: holder.Identifier,
+		Nick:       holder.Nick,
+		Progress:   cluster.ReplicaReady,
+		WillMove:   true,
+		HeldBack:   "it is the last replica that serves",
+	}
+	var b replicaBacklog
+	b.addReplica(v, &cluster.ReplicaChange{}, replica)
+	if len(b.stuck) != 1 || len(b.changing) != 0 {
+		t.Errorf("got %+v, want one stuck replica", b)
+	}
+}
