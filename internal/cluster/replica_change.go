@@ -22,6 +22,9 @@ type ReplicaChange struct {
 	// Configured and Version are the count and the app version that nodes publish once they have changed.
 	Configured int `json:"configured,omitempty"`
 	Version    int `json:"version,omitempty"`
+	// ReplacesChildren is true if each running replica has to end up with Version. It is false if
+	// restart_on_deploy=false keeps the replicas running.
+	ReplacesChildren bool `json:"replaces_children,omitempty"`
 	// IsScaled is true if the count in After is one that scale has set.
 	IsScaled bool `json:"scaled,omitempty"`
 	// Holders maps the numbers of the existing replicas to their nodes. Added does so for those that get a node.
@@ -134,6 +137,7 @@ func (c *ReplicaChange) PlanTurns(started []string) ReplicaPlan {
 // those that cannot stay on their nodes.
 func (c *ReplicaChange) PlanAfter() ReplicaPlan {
 	plan := ReplicaPlan{Program: c.Program, Version: c.Version, Excluded: c.Excluded, EnforcesLimit: true}
+	plan.ReplacesChildren = c.ReplacesChildren
 	if c.After != nil {
 		plan.Options = *c.After
 	}

@@ -210,6 +210,14 @@ func (p *changePlanner) chooseOptions(d *changeDraft, definition *process.Replic
 	d.web = definition.Web
 	d.Configured = definition.Count
 	d.Version = definition.Version
+	d.ReplacesChildren = !p.isUntouched(d)
+}
+
+// isUntouched reports whether restart_on_deploy=false keeps the replicas of a program running on any node.
+func (p *changePlanner) isUntouched(d *changeDraft) bool {
+	return slices.ContainsFunc(p.proposal.Nodes, func(n NodeProposal) bool {
+		return slices.Contains(n.Untouched, d.Program)
+	})
 }
 
 // placeReplicas finds a node for each replica that should run and has none, or cannot stay on its node.

@@ -16,7 +16,28 @@ func (l *layout) isSick(n *node) bool {
 	if !slices.Contains(l.plan.Sick, n.id.Nick) {
 		return l.hasMissedVersion(n)
 	}
-	return !l.plan.IsCommitted || offer.IsOutdated || offer.Version != l.plan.Version
+	return !l.plan.IsCommitted || offer.IsOutdated || offer.Version != l.plan.Version || l.runsOtherVersion(n)
+}
+
+// runsOtherVersion reports whether a node has yet to replace a running replica of a service. The node's offer does not
+// show that: a node that was cut off during its turn already offers the new version. Surplus copies do not count, and
+// neither do the replicas that the node has spared in its catch-up.
+func (l *layout) runsOtherVersion(n *node) bool {
+	offer := l.offers[n]
+	if !l.plan.ReplacesChildren || l.options.IsJob || offer.IsManualTask {
+		return false
+	}
+	for _, q := range l.procs {
+		info := q.infos[n]
+		if !l.owns(info) || !info.State.IsRunning() || info.Job || info.Replica.Version == l.plan.Version {
+			continue
+		}
+		isWanted := l.options.IsOnAllNodes || info.Index < l.options.Count
+		if isWanted && !slices.Contains(offer.Spared, info.Name) {
+			return true
+		}
+	}
+	return false
 }
 
 // staysOnSickNode reports whether a node is sick, and keeps its process of a service with replicas=all.

@@ -46,8 +46,7 @@ func (p *changePlanner) planSpare(d *changeDraft, drafts []*changeDraft) {
 		return
 	}
 	at := slices.IndexFunc(d.targets, d.replacesServingOn)
-	isUntouched := func(n NodeProposal) bool { return slices.Contains(n.Untouched, d.Program) }
-	if at < 0 || slices.ContainsFunc(p.proposal.Nodes, isUntouched) {
+	if at < 0 || p.isUntouched(d) {
 		return
 	}
 	n := d.targets[at]

@@ -28,6 +28,28 @@ func TestReplicasLeaveSickNodeOnlyIfTheyCan(t *testing.T) {
 	}
 }
 
+func TestNodeWithOldChildrenHasNotCaughtUp(t *testing.T) {
+	for _, replacesChildren := range []bool{true, false} {
+		options := process.ReplicaOptions{Count: 2}
+		l := newBudgetLab(t, options)
+		change := cluster.ReplicaChange{Program: l.web.name, After: &options, Version: 2, ReplacesChildren: replacesChildren}
+		plan := change.PlanAfter()
+		plan.IsCommitted = true
+		plan.Sick = []string{"n2"}
+		for _, n := range l.w.nodes {
+			offer := n.findSection(l.web.name)
+			offer.Version = change.Version
+			n.step(cluster.LocalProgram{Program: offer.ReplicatedProgram})
+			n.step(cluster.LocalReplicaPlans{Plans: []cluster.ReplicaPlan{plan}})
+		}
+		old := l.w.Node("n2").copiesOf(l.web.name)[0]
+		l.wait()
+		if old.isRemoved != replacesChildren {
+			t.Errorf("ReplacesChildren is %t, but the old child on n2 is removed: %t", replacesChildren, old.isRemoved)
+		}
+	}
+}
+
 func TestOnlyUnhealthyReplicaLeavesSickNodeDuringTurns(t *testing.T) {
 	options := process.ReplicaOptions{Count: 2}
 	l := newBudgetLab(t, options)
