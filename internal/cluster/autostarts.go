@@ -35,7 +35,8 @@ func (c *Core) needsDistribution(app *application) bool {
 	if app.rules.StartSequence <= 0 {
 		return false
 	}
-	isHalfStarted := c.hasInterruptedSequence(app) && slices.ContainsFunc(app.sequencedProcs(), (*proc).neverStarted)
+	isMissing := func(p *proc) bool { return p.isDown() && c.isDesired(p) }
+	isHalfStarted := c.hasInterruptedSequence(app) && slices.ContainsFunc(app.sequencedProcs(), isMissing)
 	return app.neverStarted() || app.major || app.minor || isHalfStarted
 }
 

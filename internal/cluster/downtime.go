@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -88,15 +89,29 @@ func (c *Core) mergeSuperseded(n *node, names []process.Namespec) {
 	}
 }
 
-// markDueOn marks the processes that a node may run, because the node accepts processes again.
+// markDueOn marks the processes that a node may run, because the node accepts processes again. It leaves out those that
+// have not waited for a node.
 func (c *Core) markDueOn(n *node) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
-			if !p.downtime.IsDue && p.isEnabledOn(n) && slices.Contains(c.eligibleNodes(p), n) {
+			if !p.downtime.IsDue && p.isEnabledOn(n) && slices.Contains(c.eligibleNodes(p), n) && !c.hasIdledBeside(p, n) {
 				c.markDue(p)
 			}
 		}
 	}
+}
+
+// hasIdledBeside reports whether a process is stopped although another node than n could have taken it all along, as
+// after a halted sequence. A node that has just started cannot know that.
+func (c *Core) hasIdledBeside(p *proc, n *node) bool {
+	if !c.self.modes.HasOperated || !p.isManaged() || p.state != process.Stopped || p.downtime.IsRunForgotten {
+		return false
+	}
+	d := c.describeProcess(p)
+	isIdle := (d.Phase == plan.PhaseUnstarted || d.Phase == plan.PhaseStopped) && !d.IsGivenUp
+	return isIdle && slices.ContainsFunc(d.Nodes, func(identifier string) bool {
+		return identifier != n.id.Identifier && c.runningFilter(c.byID[identifier]) == ""
+	})
 }
 
 func (c *Core) markDue(p *proc) {

@@ -95,8 +95,13 @@ func (c *Core) runJobs() {
 // notifyJobs passes a change of a process on a node to the starts and stops in progress. It reports whether the change
 // made a start fail.
 func (c *Core) notifyJobs(p *proc, n *node) (failed bool) {
-	if t := p.ticket; t != nil && t.IsUnderWay && t.node == n {
+	switch t := p.ticket; {
+	case t == nil:
+	case t.IsUnderWay && t.node == n:
 		failed = c.updateStart(t)
+	case !t.IsUnderWay && t.isStarting() && p.runsOn(n) && c.hasPeerTicket(p, isAnyTicket):
+		// One run serves the tickets of all nodes, so that a step does not run once for each.
+		c.followRun(t)
 	}
 	if j := p.app.stopJob; j != nil {
 		j.current = slices.DeleteFunc(j.current, func(s *stop) bool { return s.proc == p && s.node == n && c.updateStop(s) })

@@ -88,7 +88,7 @@ func (c *Core) handlePeerReport(r *Report) {
 		c.setInstance(n, InstanceChecked)
 	}
 	c.mergeDone()
-	c.mergeRecords(r.Records)
+	c.mergePeerRecords(n, r.Records)
 	c.replicas.replaceReplicaReport(n, r.Replicas)
 	c.deriveRecords(n)
 	c.touchNode(n)
@@ -178,7 +178,7 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		info := *d.Ended
 		c.handleProcessChange(n, &info)
 	case d.Records != nil:
-		c.mergeRecords(d.Records)
+		c.mergePeerRecords(n, d.Records)
 	case d.Replicas != nil:
 		c.replicas.applyReplicaDelta(n, d.Replicas)
 	case d.Shutdown != nil:

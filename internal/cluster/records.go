@@ -90,6 +90,18 @@ func (c *Core) mergeRecords(list []Record) {
 	}
 }
 
+// mergePeerRecords is like mergeRecords for the records that a peer has sent. If the local node has missed a record
+// from its writer, other nodes may have missed it too, so the local node passes it on. A node that has just started
+// learns all records at second hand, and passes on only its own.
+func (c *Core) mergePeerRecords(from *node, list []Record) {
+	for _, r := range list {
+		wasMissed := r.Node != from.id.Identifier && c.self.modes.HasOperated
+		if c.storeRecord(r) && (wasMissed || r.Node == c.cfg.Self) {
+			c.records.unshared = append(c.records.unshared, r)
+		}
+	}
+}
+
 // storeRecord keeps a record unless a later one is known, and reports whether it did.
 func (c *Core) storeRecord(r Record) bool {
 	s := &c.records

@@ -291,5 +291,7 @@ func (c *Core) hasPeerTicket(p *proc, f func(plan.Ticket) bool) bool {
 
 // isBeingStarted reports whether any node has yet to finish a start of the process.
 func (c *Core) isBeingStarted(p *proc) bool {
-	return p.ticket != nil && p.ticket.isActive() || c.hasPeerTicket(p, func(plan.Ticket) bool { return true })
+	return p.ticket != nil && p.ticket.isActive() || c.hasPeerTicket(p, isAnyTicket)
 }
+
+func isAnyTicket(plan.Ticket) bool { return true }

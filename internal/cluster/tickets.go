@@ -263,7 +263,7 @@ func (t *ticket) noteChangeCount() {
 }
 
 // issueAfterStop issues tickets for one application, which wait until the local node has finished stopping it. That
-// includes any of their processes that are STOPPING.
+// includes any of their processes that are STOPPING. Tickets that wait in this way belong to a restart, and so to a repair.
 func (c *Core) issueAfterStop(tickets ...*ticket) {
 	for _, t := range tickets {
 		if t.proc.state == process.Stopping {
@@ -272,7 +272,7 @@ func (c *Core) issueAfterStop(tickets ...*ticket) {
 	}
 	for _, t := range tickets {
 		t.AwaitsStop = t.proc.app.stopJob != nil
-		t.IsRepair = t.IsRepair || t.AwaitsStop && !t.Kind.IsRequest()
+		t.IsRepair = t.IsRepair || t.AwaitsStop
 		c.issue(t)
 	}
 }

@@ -24,7 +24,7 @@ race:
 	CGO_ENABLED=1 $(RUN_TESTS) -- -race -short -timeout 60m ./...
 
 sim:
-	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -nodes $(NODES) -v
+	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestOrdinary|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -nodes $(NODES) -v
 	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -v
 	$(GO) test ./internal/cluster/rollout ./internal/cluster/lease -count=1 -timeout 0 -run 'TestSimulation|TestRegressions' -seeds $(SEEDS) -first $(FIRST)
 

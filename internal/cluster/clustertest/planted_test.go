@@ -31,7 +31,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "the starts of an application that was removed are remembered",
-			File:  "internal/cluster/removal.go", Fix: "dropPlanned(s.planned, isAffected)", Without: "_ = isAffected",
+			File:  "internal/cluster/removal.go", Fix: "if app.startJob != nil {", Without: "if false {",
 			Violation: "still refers to",
 		},
 		{
@@ -72,7 +72,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a start sequence starts a frozen process",
-			File:  "internal/cluster/starter.go", Fix: "if cmd.isBlockedByFreeze() {", Without: "if false {",
+			File:  "internal/cluster/plan/decide.go", Fix: "case e.isBlockedByFreeze():", Without: "case false:",
 			Test: "TestSimulationFreeze", Violation: "starts the frozen",
 		},
 		{
@@ -96,7 +96,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node that was restarted does not learn the desired state",
-			File:  "internal/cluster/peerreport.go", Fix: "c.mergeRecords(r.Records)", Without: "",
+			File:  "internal/cluster/peerreport.go", Fix: "c.mergePeerRecords(n, r.Records)", Without: "",
 			Test: "TestSimulationDesired", Violation: "the records differ|no user wants it to run",
 		},
 		{
@@ -125,8 +125,8 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "update locks are ignored",
 			File:      "internal/cluster/stopper.go",
-			Fix:       "return cmd.respectsLock && cmd.node.",
-			Without:   "return false && cmd.node.",
+			Fix:       "return s.respectsLock && s.node.",
+			Without:   "return false && s.node.",
 			Violation: "holds its update lock",
 		},
 		{
@@ -150,14 +150,13 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a step that has prepared one host counts for all hosts and all boots",
-			File:  "internal/cluster/starter.go", Fix: "n != nil && c.awaitsPreparation(j, cmd, n)", Without: "false",
+			File:  "internal/cluster/plan/hosts.go", Fix: "if len(steps) == 0 {", Without: "if true {",
 			Test: "TestSimulationReboots", Violation: "has not succeeded there since",
 		},
 		{
 			Fault: "a later application starts without the steps of an earlier one",
-			File:  "internal/cluster/hoststeps.go", Fix: "if mayChangeHost || isNeededNow {",
-			Without: "if mayChangeHost && isNeededNow {",
-			Test:    "TestSimulationReboots", Violation: "has not succeeded there since",
+			File:  "internal/cluster/plan/lanes.go", Fix: "if s.app.Sequence <= 0 {", Without: "if true {",
+			Test: "TestSimulationReboots", Violation: "has not succeeded there since",
 		},
 		{
 			Fault: "an update makes a node forget that a step has succeeded",
@@ -171,13 +170,55 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "the return of a node retries a program that has failed elsewhere",
-			File:  "internal/cluster/duestarts.go", Fix: " && !c.hasFailedByItself(p)", Without: " && true",
-			Test: "TestSimulationReboots", Violation: "although it is FATAL",
+			File:  "internal/cluster/plan/admission.go", Fix: "(e.IsStep || force == startsMissing):\n\t\treturn Failed",
+			Without: "e.IsStep:\n\t\treturn Failed",
+			Test:    "TestSimulationReboots", Violation: "although it is FATAL",
 		},
 		{
 			Fault: "the stop that begins an update counts as a user's stop",
 			File:  "internal/cluster/core.go", Fix: "c.undoGroupStop(ns.Group)", Without: "_ = ns",
 			Test: "TestSimulationReboots", Violation: "should run once",
+		},
+		{
+			Fault: "a reboot repeats a step of an application without a start_sequence",
+			File:  "internal/cluster/plan/hosts.go", Fix: "if s.app.Sequence > 0 || e.traits.runsSteps {", Without: "if true {",
+			Test: "TestSimulationReboots", Violation: "has no start_sequence",
+		},
+		{
+			Fault: "a failover repeats a migration while its application runs",
+			File:  "internal/cluster/plan/repeats.go", Fix: "s.isRepeatable) || s.isUp {", Without: "s.isRepeatable) {",
+			Test: "TestSimulationReboots", Violation: "although it still counts",
+		},
+		{
+			Fault: "a start wins over a later stop",
+			File:  "internal/cluster/plan/admission.go", Fix: "!isPaused && !t.OverridesStop:",
+			Without: "!isPaused && !t.OverridesStop && !t.Kind.IsRequest():",
+			Test:    "TestOrdinary", Violation: "although the last command was a stop",
+		},
+		{
+			Fault: "a stop sequence ends with its node",
+			File:  "internal/cluster/takeover.go", Fix: "if l.isPendingStop && c.isStoppedByUser(p) {", Without: "if false {",
+			Test: "TestOrdinary", Violation: "although the last command was a stop",
+		},
+		{
+			Fault: "a stop wins over a later start",
+			File:  "internal/cluster/request_jobs.go", Fix: "IsStopped() && !c.isBeingStopped(p) }", Without: "IsStopped() }",
+			Test: "TestSimulationNeighbors", Violation: "although the last command was a start",
+		},
+		{
+			Fault: "a repair waits for every start of an earlier application",
+			File:  "internal/cluster/plan/lanes.go", Fix: "		blocker = s.earlier.repair\n", Without: "		blocker = s.earlier.start\n",
+			Test: "TestSimulationNeighbors", Violation: "is still down",
+		},
+		{
+			Fault: "a node is admitted only between sequences",
+			File:  "internal/cluster/fsm.go", Fix: "c.allNodesSpeak(TicketsProtocol) ||", Without: "false ||",
+			Test: "TestSimulationNeighbors", Violation: "has not been admitted",
+		},
+		{
+			Fault: "the election that admits a node ends the jobs of the Master",
+			File:  "internal/cluster/followerjobs.go", Fix: "protocol = TicketsProtocol", Without: "return false",
+			Test: "TestSimulationNeighbors", Violation: "was interrupted",
 		},
 		{
 			Fault: "a node that hears no peer becomes the Master of all",

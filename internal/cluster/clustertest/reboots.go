@@ -34,7 +34,7 @@ type rebootsRun struct {
 	isStopped map[string]bool
 	// disturbedAt is when the last disturbance began.
 	disturbedAt time.Duration
-	// deskNode is the node on which desk:ui has last started.
+	// deskNode is the node on which desk:ui ran when the last disturbance began, or nil.
 	deskNode *Node
 	// isSettingUp is true while the user starts applications.
 	isSettingUp bool
@@ -151,6 +151,10 @@ func (r *rebootsRun) actAsUser() {
 
 func (r *rebootsRun) disturb() {
 	r.disturbedAt = r.now
+	r.deskNode = nil
+	for _, nick := range r.nodesRunning("desk:ui") {
+		r.deskNode = r.Node(nick)
+	}
 	n := pick(r.choices, r.nodes...)
 	duration := pick(r.choices, 0, 2*time.Second, 30*time.Second)
 	switch r.choices.IntN(4) {
@@ -193,9 +197,6 @@ func (r *rebootsRun) checkSpawn(n *Node, ch *child) {
 	name := ns.String()
 	switch {
 	case slices.Contains(rebootServices, name):
-		if name == "desk:ui" {
-			r.deskNode = n
-		}
 		for _, step := range neededSteps(ns, n.label) {
 			// An application without a start_sequence does without an optional step that has lapsed.
 			isDispensable := !r.isAutomatic(n, process.ParseNamespec(step).Group) && !n.processView(step).Rules.Required

@@ -75,7 +75,7 @@ func TestPlantedRollouts(t *testing.T) {
 		},
 		{
 			Fault: "a job starts a process that has started elsewhere since the job was planned",
-			File:  "internal/cluster/starter.go", Fix: "if p.state.IsRunning() {", Without: "if false {",
+			File:  "internal/cluster/plan/decide.go", Fix: "case e.isUp():", Without: "case false:",
 			Test: test, Violation: "runs twice",
 		},
 		{
