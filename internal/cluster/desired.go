@@ -232,13 +232,13 @@ func (c *Core) reviewRecords() {
 func (c *Core) inferApplicationRecord(app *application) {
 	var running, stopped, sequencedDown int
 	current := c.records.byName[app.placeholder.ns]
+	// As in amendRecord, the clock lets any request win that the local node has not received yet.
 	clock := current.Clock + 1
 	for _, p := range app.procs {
 		if c.records.byName[p.ns].IsTentative {
 			return // The record that confirms or undoes the stop leads to another call.
 		}
 		intent := c.intentOf(p)
-		clock = max(clock, c.records.byName[p.ns].Clock)
 		switch intent {
 		case IntentRun, IntentDeferred:
 			running++

@@ -22,8 +22,9 @@
 //
 //   - A nick is the short name of a node, and a stereotype is a label that selects nodes in rules.
 //   - An application is a process group. It is managed if a rules file mentions it.
-//   - A job starts or stops processes of one application. It has one command per process and node.
-//   - An [Order] is the message that asks a node to carry out a command.
+//   - A ticket records that the start of a process is wanted. A job holds the tickets or the stops that one node has
+//     for one application.
+//   - An [Order] is the message that asks a node to start or stop a process.
 //   - A "scheduled job" is something else: a program that runs on a schedule.
 //   - Conciliation resolves conflicts, which are managed processes that are up on several nodes.
 //
@@ -39,13 +40,14 @@
 // that drain or leave. fsm.go moves the cluster through its nine states, and election.go chooses the Master. voters.go
 // and deafnodes.go keep elections working when some links fail.
 //
-// Starting and stopping. request.go and sequence*.go accept the requests of clients. starter.go and stopper.go plan
-// jobs in the order of the rules, jobs.go runs them, placement.go chooses the nodes, and orders.go sends and receives
-// the orders. done.go and hoststeps.go decide whether a wait_exit program must run again. predict*.go play a request
-// on a copy of the Core.
+// Starting and stopping. Events only issue tickets (tickets.go): the requests of clients in request*.go and
+// sequence*.go, and elections, returning nodes and updates in autostarts.go. Package plan decides about each ticket from
+// the values in planinput.go, and starter.go carries out its verdicts. placement.go and together.go choose the nodes,
+// orders.go sends and receives the orders, and startprogress.go follows a start to its end. stopper.go has the stops.
+// takeover.go continues the sequences of a lost node. predict*.go play a request on a copy of the Core.
 //
 // Desired state. records.go replicates what users have requested, and desired.go derives which processes should run.
-// missing.go explains why one of them does not, and duestarts.go starts it when that becomes possible.
+// done.go and downtime.go remember the past of a process, and missing.go explains why it does not run.
 //
 // Failures and partitions. failure.go applies the strategies for lost processes and for the conflicts that
 // conflicts.go finds. freeze*.go and quorum.go implement the two partition policies.

@@ -306,6 +306,7 @@ func (c *Core) describeRuns(p *proc, d *plan.Process) {
 			last = info
 			if !neverStarted(info) {
 				d.LastNode = id
+				d.StartedAt = info.Start
 			}
 		}
 		if !neverStarted(info) || id == p.downtime.RemovedFrom {

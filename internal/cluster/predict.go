@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -155,12 +154,9 @@ func (c *Core) describePlacement(t *ticket, rejected rejections) PredictedStart 
 	return list
 }
 
-// predict simulates the planned starts to completion and returns the outcome for each process.
+// predict simulates the planned starts to completion and returns the outcome for each process, sorted by name.
 func (c *Core) predict() []Prediction {
-	var procs []*proc
-	for t := range c.starter.tickets() {
-		procs = append(procs, t.proc)
-	}
+	tickets := slices.Collect(c.starter.tickets())
 	c.runJobs()
 	for len(c.effects) > 0 {
 		effects := c.effects
@@ -171,14 +167,14 @@ func (c *Core) predict() []Prediction {
 			}
 		}
 	}
-	slices.SortFunc(procs, func(a, b *proc) int {
-		return cmp.Or(cmp.Compare(a.ns.Group, b.ns.Group), cmp.Compare(a.ns.Process, b.ns.Process))
-	})
-	list := make([]Prediction, len(procs))
-	for i, p := range procs {
+	list := make([]Prediction, len(tickets))
+	for i, t := range tickets {
+		p := t.proc
 		list[i] = Prediction{Namespec: p.ns, State: p.displayState()}
 		if p.forced != nil {
 			list[i].Reason = p.forced.Reason
+		} else if t.verdict.Remedy() != "" {
+			list[i].Reason = t.verdict.String()
 		}
 		for _, n := range p.running {
 			list[i].Identifiers = append(list[i].Identifiers, n.id.Identifier)

@@ -79,7 +79,7 @@ func (c *Core) abortRequests() {
 // dispatchRequest starts the work for a request. It returns a pendingRequest if the client waits for a job, and
 // otherwise the result.
 func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, any, error) {
-	if err := checkRequest(c.effectiveState(), r); err != nil {
+	if err := checkRequest(c.state(), c.effectiveState(), r); err != nil {
 		return nil, nil, err
 	}
 	cause := Cause{Kind: ByRequest, By: by}
@@ -141,8 +141,8 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 }
 
 // checkRequest returns an error if the cluster state does not allow the request. The rules are those of
-// Supvisors.
-func checkRequest(state State, r Request) error {
+// Supvisors, applied to the result of effectiveState.
+func checkRequest(state, effective State, r Request) error {
 	wanted := []State{Operation}
 	switch r.(type) {
 	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld, StartMissing,
@@ -153,13 +153,13 @@ func checkRequest(state State, r Request) error {
 	case RunSequence:
 		wanted = sequenceStates
 	case Conciliate:
-		wanted = []State{Conciliation}
+		return checkState(state, []State{Conciliation})
 	case EndSync:
-		wanted = []State{Synchronization}
+		return checkState(state, []State{Synchronization})
 	case Restart, Shutdown:
-		wanted = fromDistribution
+		return checkState(state, fromDistribution)
 	}
-	return checkState(state, wanted)
+	return checkState(effective, wanted)
 }
 
 func (c *Core) lookupApplication(name string) (*application, error) {

@@ -96,9 +96,8 @@ func (c *Core) withdrawStarts(procs []*proc, cause Cause) (hadTicket bool) {
 	}
 	hadTicket = slices.ContainsFunc(procs, c.isBeingStarted)
 	for _, p := range procs {
-		if t := p.ticket; t != nil {
-			t.verdict = plan.Verdict{Act: plan.Withdraw, Reason: plan.StoppedByUser}
-			c.withdrawTicket(t)
+		if p.ticket != nil {
+			c.withdrawForUser(p.ticket)
 		}
 	}
 	return hadTicket

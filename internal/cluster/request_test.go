@@ -35,7 +35,7 @@ func TestRequestsByState(t *testing.T) {
 	for _, row := range accepted {
 		states := strings.Fields(row.states)
 		for i, name := range stateNames {
-			err := checkRequest(State(i), row.request)
+			err := checkRequest(State(i), State(i), row.request)
 			v := &View{Self: &InstanceView{Modes: Modes{State: State(i)}}}
 			if (v.CheckRequest(row.request) == nil) != (err == nil) {
 				t.Errorf("%T in %s: View and Core do not agree", row.request, name)

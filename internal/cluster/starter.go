@@ -214,6 +214,12 @@ func (c *Core) withdrawTicket(t *ticket) (hasEnded bool) {
 	return true
 }
 
+// withdrawForUser withdraws a ticket because a user has stopped its process.
+func (c *Core) withdrawForUser(t *ticket) {
+	t.verdict = plan.Verdict{Act: plan.Withdraw, Reason: plan.StoppedByUser}
+	c.withdrawTicket(t)
+}
+
 // haltSequenceAt withdraws the tickets after one that has ended, if its process is required.
 func (c *Core) haltSequenceAt(t *ticket) {
 	if t.proc.holdsUpSequence() {

@@ -19,7 +19,7 @@ func (c *Core) updateStart(t *ticket) (failed bool) {
 	t.hasStarted = true
 	t.isQueued = false
 	if t.isWithdrawn {
-		c.withdrawTicket(t)
+		c.withdrawForUser(t)
 		return false
 	}
 	switch info.State {

@@ -300,6 +300,9 @@ func waitingAfter(t *ticket) []*ticket {
 func (c *Core) haltTickets(tickets []*ticket, blocker *proc) {
 	for _, t := range tickets {
 		t.verdict = plan.Verdict{Act: plan.Withdraw, Reason: plan.Halted, Blocker: c.describeProcess(blocker)}
+		if !blocker.isDue() {
+			t.proc.downtime.clearDue()
+		}
 		c.endTicket(t)
 	}
 }

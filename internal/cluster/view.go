@@ -473,7 +473,9 @@ func (v *View) Conflicts() []*ProcessView {
 func (v *View) CheckFromDistribution() error { return checkState(v.Self.Modes.State, fromDistribution) }
 
 // CheckRequest returns an error if the current cluster state does not allow the request.
-func (v *View) CheckRequest(r Request) error { return checkRequest(v.EffectiveState(), r) }
+func (v *View) CheckRequest(r Request) error {
+	return checkRequest(v.Self.Modes.State, v.EffectiveState(), r)
+}
 
 // EffectiveState returns the state that decides which requests the local node accepts. See effectiveState.
 func (v *View) EffectiveState() State {

@@ -40,5 +40,6 @@ func (t *legacyTranslator) TranslateEntry(data json.RawMessage) (json.RawMessage
 		return nil, errors.New("a state update does not fit the previous state")
 	}
 	t.modes = modes
+	modes.Tickets = nil // The peer would ignore them, and would get the whole list with each change.
 	return json.Marshal(cluster.Delta{Modes: &modes})
 }

@@ -52,7 +52,7 @@ func (s *scope) findObjection(e *entry) Reason {
 	case force == startsAll || e.isOnItsWay():
 		return None
 	case e.IsDone:
-		if t.Kind.IsAutomatic() && s.preparesAtOnce(e) {
+		if t.Kind.IsAutomatic() && !s.isKeptDown && s.preparesAtOnce(e) {
 			return None
 		}
 		return Finished

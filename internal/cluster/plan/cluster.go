@@ -101,8 +101,9 @@ type Process struct {
 	// RanOn lists the nodes on which the process has run since they started. For a step, SucceededOn and FailedOn
 	// list those on which its last run has had that result.
 	RanOn, SucceededOn, FailedOn []string
-	// LastNode is the node of the last run.
-	LastNode string
+	// LastNode is the node of the last run, and StartedAt is when that run began, in seconds since the Unix epoch.
+	LastNode  string
+	StartedAt float64
 }
 
 // Want is the desired state of a process.

@@ -161,7 +161,12 @@ func (s *scope) checkHost(e *entry, n *Node, steps []*entry) (obstacle Obstacle,
 		if runner == nil {
 			continue
 		}
-		found := Obstacle{Node: n, Reason: s.judgeLapsedStep(e, step, runner), Step: step.Process}
+		found := Obstacle{Node: n, Step: step.Process}
+		if step.Name.Group == s.app.Name {
+			found.Reason = s.judgeOwnStep(e, step, runner)
+		} else {
+			found.Reason = s.judgeEarlierStep(e, step)
+		}
 		switch {
 		case found.IsBarred():
 			return found, nil
@@ -197,37 +202,63 @@ func (s *scope) findRunner(step *Process, n *Node) (runner *Node) {
 	return runner
 }
 
-// judgeLapsedStep returns what a step that has not succeeded on a host means for a ticket, or None if it does not
-// matter there.
-func (s *scope) judgeLapsedStep(e, step *entry, runner *Node) Reason {
-	isOwn := step.Name.Group == s.app.Name
+// judgeOwnStep returns what a tied step of the ticket's application means for a host on which it has not succeeded. The
+// result is None if the step does not matter.
+func (s *scope) judgeOwnStep(e, step *entry, runner *Node) Reason {
 	wasTried := slices.Contains(s.app.Tried, step.Name)
 	hasFailed := wasTried || slices.Contains(step.FailedOn, runner.ID)
-	// A user may start single programs out of order, so only a step that has succeeded before concerns such a start.
-	needsEarlierSuccess := !isOwn || e.ticket.Kind.IsRequest() && e.ticket.Kind != Rollout || e.Sequence <= 0
+	wasInterrupted := step.isStoppedByUser() && !step.IsDone
+	mayRun := !hasFailed && !wasInterrupted && s.mayRepeatSteps(e, runner)
+	// A user may start single programs out of order, and a program outside the sequence follows no step.
+	isOutOfOrder := e.ticket.Kind.IsRequest() && e.ticket.Kind != Rollout || e.Sequence <= 0
 	switch {
-	case isOwn && step.Sequence >= e.position && step.isLive():
+	case step.Sequence >= e.position:
+		if mayRun && !step.isLive() {
+			return NeedsStep
+		}
 		return None
-	case step.isLive() && step.ticket.IsRepeat && step.verdict.Reason == AwaitsApplication && !wasTried:
-		return NeedsStep // A ticket of the kind Step does not wait for other applications.
-	case step.isLive() && (isOwn || step.ticket.IsRepeat || step.ticket.IsCold() && !e.ticket.Kind.IsRequest()):
-		return AwaitsHost
 	case step.isLive():
-		return None
-	case isOwn && !wasTried && slices.Contains(step.UpOn, runner.ID):
+		return awaitOrPromote(step, wasTried)
+	case !wasTried && slices.Contains(step.UpOn, runner.ID):
 		return AwaitsHost
-	case !step.IsDone && (step.Want == WantNothing || needsEarlierSuccess && !wasTried):
+	case !step.IsDone && (step.Want == WantNothing || isOutOfOrder && !wasTried):
 		return None
-	case !hasFailed && (step.IsDone || !step.isStoppedByUser()) && (!isOwn || s.mayRepeatSteps(e, runner)):
+	case mayRun:
 		return NeedsStep
-	case !isOwn || !step.HoldsUp || step.Sequence >= e.position:
-		return None // A failure halts only the later programs of its own application.
+	case !step.HoldsUp:
+		return None
 	case hasFailed || !step.IsDone:
 		return StepFailed
 	case s.hasRunOnHost(e.Process, runner):
 		return None // A user has forced the first start of the program on this host.
 	}
 	return StepLapsed
+}
+
+// judgeEarlierStep is like judgeOwnStep for a pinned step of an earlier application. Its failure bars no host, because a
+// failure halts only its own application.
+func (s *scope) judgeEarlierStep(e, step *entry) Reason {
+	wasTried := slices.Contains(s.app.Tried, step.Name)
+	if !step.isLive() {
+		if step.IsDone && !wasTried {
+			return NeedsStep
+		}
+		return None
+	}
+	// A step that a user has started prepares nothing. The first run of a cold start does, but no user waits for it.
+	if step.ticket.IsRepeat || step.ticket.IsCold() && !e.ticket.Kind.IsRequest() {
+		return awaitOrPromote(step, wasTried)
+	}
+	return None
+}
+
+// awaitOrPromote returns the reason for a step that has a ticket already. If that ticket waits for another application,
+// it is replaced by one of the kind Step, which does not.
+func awaitOrPromote(step *entry, wasTried bool) Reason {
+	if step.ticket.IsRepeat && step.verdict.Reason == AwaitsApplication && !wasTried {
+		return NeedsStep
+	}
+	return AwaitsHost
 }
 
 // mayRepeatSteps reports whether a ticket may cause the steps of its own application to run on a node.

@@ -24,8 +24,8 @@ type predecessors struct {
 
 	// These processes are required, are down, and have no live ticket.
 	failed, missing *Process
-	// unfinishedStep has not succeeded. unfinishedUntiedStep leaves out the steps that are tied to a host.
-	unfinishedStep, unfinishedUntiedStep *Process
+	// unfinishedStep has not succeeded. failedUntiedStep has failed, and is not tied to a host.
+	unfinishedStep, failedUntiedStep *Process
 
 	// unready is required, and is neither ready nor finished.
 	unready *Process
@@ -60,7 +60,7 @@ func (b *predecessors) add(s *scope, e *entry) {
 		noteFirst(&b.failed, e, e.Phase == PhaseFailed || e.Shown == process.Fatal)
 		noteFirst(&b.missing, e, e.isDesired() || e.IsStep && e.isStoppedByUser())
 		noteFirst(&b.unfinishedStep, e, e.IsStep)
-		noteFirst(&b.unfinishedUntiedStep, e, e.IsStep && !s.isTied(e.Process))
+		noteFirst(&b.failedUntiedStep, e, e.IsStep && e.Phase == PhaseFailed && !s.isTied(e.Process))
 	}
 }
 
@@ -80,16 +80,20 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 	case neverHalts:
 	case haltsAtSteps:
 		blocker = b.unfinishedStep
-		if e.Phase == PhaseLost {
-			// The process was running, so a tied step only keeps it from that step's host.
-			blocker = b.unfinishedUntiedStep
+		if e.Phase == PhaseLost || e.Phase == PhaseForgotten {
+			// The process was running, so only a step that has failed since its start halts it. A tied step only keeps
+			// it from that step's host.
+			blocker = b.failedUntiedStep
+			if blocker != nil && blocker.StartedAt < e.StartedAt {
+				blocker = nil
+			}
 		}
 	case haltsAtFailures:
 		blocker = b.failed
 	case haltsAtMissing:
 		blocker = b.missing
 	}
-	if blocker == nil || e.isUp() {
+	if blocker == nil || e.isUp() || e.Sequence <= 0 {
 		return Verdict{}
 	}
 	return Verdict{Act: Withdraw, Reason: Halted, Blocker: blocker}

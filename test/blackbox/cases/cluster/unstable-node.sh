@@ -1,6 +1,6 @@
 #!/bin/bash
 # The Master is killed while another node stops an application, and returns just before the application is started.
-# The stop should reach its end, and the client should wait for the distribution instead of failing.
+# The stop should reach its end, and the start should succeed although the distribution lasts.
 . "$(dirname "$0")/../lib.bash"
 port=41870 nodes=3
 rules "<application name='shop'><start_sequence>1</start_sequence><programs>
@@ -39,16 +39,13 @@ shows STOPPED 2 status shop:db || wrong "the stop has left db running"
 # This step keeps the cluster in DISTRIBUTION for as long as the case needs.
 cat >>"$d/1/s.conf" <<-X
 	[program:setup]
-	command=sh -c 'until [ -e $d/ready ]; do sleep 0.1; done'
+	command=sleep 1000
 	autostart=false
 	startsecs=0
 X
 start 1
 soon shows DISTRIBUTION 3 sstate || untried "the return of n1 causes no distribution"
-at 3 start_application CONFIG shop >"$d/started" &
-client=$!
-soon 2 test -s "$d/started" && wrong "the client does not wait: $(cat "$d/started")"
-touch "$d/ready"
-wait $client || wrong "the start has failed: $(cat "$d/started")"
+at 3 start_application CONFIG shop >"$d/started" || wrong "the start has failed: $(cat "$d/started")"
 shows RUNNING 3 status shop:web || wrong "web does not run after the start"
-right "the stop outlasts the election, and the start waits for the distribution"
+shows DISTRIBUTION 3 sstate || wrong "the distribution has ended before its step"
+right "the stop outlasts the election, and the start does not wait for the distribution"
