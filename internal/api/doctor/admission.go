@@ -12,6 +12,15 @@ import (
 // maxAwaitedProcesses limits the processes that the problem of a waiting node names.
 const maxAwaitedProcesses = 3
 
+// hasEarlierRelease reports whether a connected node has release 0.5 or older. Only then does the admission of a node
+// wait for the running sequences.
+func hasEarlierRelease(v *cluster.View) bool {
+	return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {
+		isConnected := n.State == cluster.InstanceRunning || n.State == cluster.InstanceChecked
+		return isConnected && n.Modes.Protocol < cluster.TicketsProtocol
+	})
+}
+
 // findDelayingNodes returns the nodes whose starts or stops keep the node i in the state CHECKED. It uses what those
 // nodes publish, because the waiting node sees itself as RUNNING.
 func findDelayingNodes(v *cluster.View, i *cluster.InstanceView) (busy []*cluster.InstanceView) {
@@ -29,7 +38,7 @@ func findDelayingNodes(v *cluster.View, i *cluster.InstanceView) (busy []*cluste
 
 // awaitsSequence reports whether a node is connected, and joins as soon as a start or stop sequence has ended.
 func awaitsSequence(v *cluster.View, i *cluster.InstanceView) bool {
-	return len(findDelayingNodes(v, i)) > 0
+	return len(findDelayingNodes(v, i)) > 0 && hasEarlierRelease(v)
 }
 
 // describeWaitingNode returns the problem of a node for which awaitsSequence is true.
@@ -51,7 +60,8 @@ func describeWaitingNode(v *cluster.View, i *cluster.InstanceView) Problem {
 		Severity: Warning,
 		Name:     i.Nick,
 		Check:    Sequence,
-		Problem:  fmt.Sprintf("%s is CHECKED, and joins the cluster when %s has ended", i.Nick, sequence),
+		Problem: fmt.Sprintf("%s is CHECKED, and joins the cluster when %s has ended, because a node runs release 0.5 "+
+			"or older", i.Nick, sequence),
 		Hint:     "wait for the sequence; supervisorctl sstatus shows its progress",
 		Impact:   "the rules start nothing on " + i.Nick + " until then",
 		Command:  "supervisorctl sstatus",

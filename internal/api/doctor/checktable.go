@@ -141,8 +141,10 @@ var checkTable = []struct {
 		{
 			Check: Missing,
 			Meaning: "A managed process should run and does not, with no repair in progress. Or no node can run a " +
-				"job. The check also warns if an application runs without a `required` process.",
-			Remedy: "Use `start_process`, bring back a node that may run it, or change its rules.",
+				"job. The check also warns if an application runs without a `required` process, and if a start has " +
+				"waited for 30 s.",
+			Remedy: "Use `start_process`, bring back a node that may run it, or change its rules. If the start waits, " +
+				"ask `why` about the process that it waits for.",
 
 			rank:           rankMissing,
 			isClusterWide:  true,
@@ -393,9 +395,10 @@ var checkTable = []struct {
 			alerts:        []AlertPolicy{{Subject: NodeSubject}},
 		},
 		{
-			Check:   Sequence,
-			Meaning: "A new or returning node stays CHECKED until a start or stop sequence has ended.",
-			Remedy:  "Wait for the process that the problem names, or stop it if it hangs.",
+			Check: Sequence,
+			Meaning: "A new or returning node stays CHECKED until a start or stop sequence has ended. This happens only " +
+				"while a node runs release 0.5 or older.",
+			Remedy: "Wait for the process that the problem names, or stop it if it hangs.",
 
 			rank:          rankAbsentNode,
 			isClusterWide: true,

@@ -44,6 +44,8 @@ type Problem struct {
 	// Grace is how long a temporary state may last before it becomes an error, or 0 if there is no grace period. During
 	// that period, the problem is listed only if it has a Severity. See [EndExcuses].
 	Grace time.Duration `json:"grace,omitempty" xmlrpc:"-"`
+	// Wait is set if the problem is a start that waits. Such a problem becomes a warning after [QuietWait].
+	Wait Wait `json:"-" xmlrpc:"-"`
 
 	// Urgent is true if the problem has already done harm. A notification is then sent without waiting for a
 	// recovery.

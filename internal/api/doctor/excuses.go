@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -13,8 +14,9 @@ import (
 const DefaultGrace = 10 * time.Minute
 
 // EndExcuses turns the problems whose grace period has expired into errors. It omits problems that are still in their
-// grace period, unless they have a Severity. isPending reports whether any problem has a Grace. The caller must have
-// set Since in all problems.
+// grace period, unless they have a Severity, or are waits that have lasted for QuietWait. The starts that wait for the
+// same thing become one problem. isPending reports whether any problem has a Grace. The caller must have set Since in
+// all problems.
 func EndExcuses(problems []Problem, now time.Time) (listed []Problem, isPending bool) {
 	for _, p := range problems {
 		isPending = isPending || p.Grace != 0
@@ -23,12 +25,14 @@ func EndExcuses(problems []Problem, now time.Time) (listed []Problem, isPending 
 		case now.Sub(p.Since) >= p.Grace:
 			p.Severity, p.Urgent = Error, true
 			p.Problem += fmt.Sprintf("; this has lasted for over %d minutes", int(p.Grace.Minutes()))
+		case p.Wait != Wait{} && now.Sub(p.Since) >= QuietWait:
+			p.Severity = Warning
 		case p.Severity == "":
 			continue
 		}
 		listed = append(listed, p)
 	}
-	return listed, isPending
+	return foldWaits(listed), isPending
 }
 
 // excuse returns a Problem for a temporary state of a process. The problem is listed only after its grace period.
@@ -63,10 +67,19 @@ func PendingRepairs(v *cluster.View, now time.Time) (found []Problem) {
 			Grace:    DefaultGrace,
 		}}
 	}
+	v = WithNeededVerdicts(v)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			m, _ := v.MissingProcess(app, p)
-			if !m.Repairing || p.IsReplica || len(ClusterProcess(v, app, p, now)) > 0 {
+			if !m.Repairing || p.IsReplica {
+				continue
+			}
+			// Another problem of the process, such as the loss of its node, does not say what the start waits for.
+			if m.Verdict.Act == plan.Wait && p.State.IsStopped() {
+				found = append(found, describeWait(m))
+				continue
+			}
+			if len(ClusterProcess(v, app, p, now)) > 0 {
 				continue
 			}
 			// Each node reports the waits for dependencies and for a majority itself.

@@ -29,6 +29,8 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 	switch m.Kind {
 	case cluster.MissingBlocked:
 		hint = "get the required process running first; if this one does not follow, " + hint
+	case cluster.MissingStep:
+		hint = m.Verdict.Remedy()
 	case cluster.MissingFrozen:
 		hint = "bring the lost node back; if it is gone for good, " + hint
 	case cluster.MissingFailedEverywhere:
@@ -43,6 +45,24 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 		Problem:  "it should run, but " + m.Reason,
 		Hint:     hint,
 	}}
+}
+
+// adviseOnStep changes the problems of a failed process that a step keeps from its host. Their usual advice is another
+// start, which the cluster would refuse.
+func adviseOnStep(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, found []Problem) {
+	m, _ := v.MissingProcess(app, p)
+	if m.Kind != cluster.MissingStep {
+		return
+	}
+	for i := range found {
+		if !isFailedState(found[i]) {
+			continue
+		}
+		found[i].Hint = m.Verdict.Remedy()
+		if p.Detail == "" { // The detail of a refused start already names the step.
+			found[i].Problem += "; " + m.Reason
+		}
+	}
 }
 
 // requiredProblems reports an application that runs without a required process, which the cluster will not start. The

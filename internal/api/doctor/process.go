@@ -129,6 +129,7 @@ func DescribeExit(i *process.Info) string {
 
 // Programs returns the problems of all processes in the cluster. The texts are the same on every node.
 func Programs(v *cluster.View, now time.Time) (found []Problem) {
+	v = WithNeededVerdicts(v)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			for _, problem := range ClusterProcess(v, app, p, now) {
@@ -145,6 +146,7 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 // ClusterProcess returns the problems of one process across the cluster, including conflicts between nodes. For
 // a managed application, it checks the nodes where the process is running, or else the node where it ran last.
 // For an application without rules, it checks every running node, because their processes are independent.
+// A caller that loops over processes must pass a view from [WithNeededVerdicts].
 func ClusterProcess(
 	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time,
 ) []Problem {
@@ -202,6 +204,7 @@ func stateProblems(
 	if len(found) == 0 { // Any other problem already says why the process does not run.
 		return append(missingProblems(v, app, p), requiredProblems(v, app, p)...)
 	}
+	adviseOnStep(v, app, p, found)
 	return found
 }
 

@@ -65,6 +65,7 @@ func (m *Part) Open() error {
 func (m *Part) Run(ctx context.Context) {
 	var keeping sync.WaitGroup
 	keeping.Go(func() { m.collector.keepLoops(ctx) })
+	keeping.Go(func() { m.topology.timeWaits(ctx) })
 	m.lister.Run(ctx)
 	keeping.Wait()
 }

@@ -19,6 +19,8 @@ type topology interface {
 	kernelProblems(ctx context.Context, children *child.System) []doctor.Problem
 	// processProblems checks the processes of the whole cluster, or the local ones on a standalone daemon.
 	processProblems(local []supervisor.Counted, now time.Time) []doctor.Problem
+	// timeWaits notes when the starts of the cluster begin to wait. It returns at the latest when ctx ends.
+	timeWaits(ctx context.Context)
 	// rulesProblems reports the rules files that have changed since they were read, and the mistakes in the rules.
 	rulesProblems() []doctor.Problem
 	// ineffectiveRules reports the valid rules that cannot start or place what they name.
@@ -31,12 +33,13 @@ func newTopology(deps Deps) topology {
 	if deps.Cluster == nil {
 		return standalone{}
 	}
-	return clustered{node: deps.Cluster}
+	return clustered{node: deps.Cluster, waits: &waitTimer{}}
 }
 
 // clustered is the topology of a node in a cluster.
 type clustered struct {
-	node *clusternode.Cluster
+	node  *clusternode.Cluster
+	waits *waitTimer
 }
 
 func (clustered) kernelProblems(ctx context.Context, children *child.System) []doctor.Problem {
@@ -44,9 +47,17 @@ func (clustered) kernelProblems(ctx context.Context, children *child.System) []d
 }
 
 func (c clustered) processProblems(_ []supervisor.Counted, now time.Time) []doctor.Problem {
-	v := c.node.View()
-	return append(doctor.Programs(v, now), doctor.PendingRepairs(v, now)...)
+	v := doctor.WithNeededVerdicts(c.node.View())
+	return append(doctor.Programs(v, now), c.waits.listPending(v, now)...)
 }
+
+func (c clustered) timeWaits(ctx context.Context) {
+	watch := c.node.Watch(1)
+	defer watch.Close()
+	c.waits.follow(ctx, watch.C)
+}
+
+func (standalone) timeWaits(context.Context) {}
 
 func (c clustered) rulesProblems() (found []doctor.Problem) {
 	for _, file := range c.node.Rules.Changed() {

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A node returns while a wait_exit program runs. On both nodes, doctor should name that program, and not the network.
+# A node returns while a wait_exit program runs. It should join at once, and doctor should blame neither the
+# sequence nor the network.
 . "$(dirname "$0")/../lib.bash"
 port=33620 nodes=2
 rules '<application name="import"><programs><program name="import">
@@ -16,15 +17,13 @@ says() { at "$2" "${@:3}" | grep -qE "$1"; }
 kill -9 "$node2"
 soon says '\(lost\)' 1 doctor || untried "n2 is not lost"
 soon says OPERATION 1 sstate || untried "n1 does not operate alone"
-at 1 start_application CONFIG import &
+at 1 start_application CONFIG import >/dev/null &
 soon says RUNNING 1 status import || untried "the import does not start"
 start 2
+soon settled || wrong "n2 does not join while the import runs: $(at 1 doctor)"
+says RUNNING 1 status import || wrong "the admission of n2 has ended the import"
 for n in 1 2; do
-	soon says 'n2 is CHECKED.*start sequence of import.*import to exit' $n doctor ||
-		wrong "doctor on n$n says: $(at $n doctor)"
-	! says '\(ports\)' $n doctor || wrong "doctor on n$n blames the network: $(at $n doctor)"
+	! says '\((sequence|ports)\)' $n doctor || wrong "doctor on n$n says: $(at $n doctor)"
 done
 touch "$d/done"
-soon settled || timed_out "n2 does not join"
-! says '\(sequence\)' 1 doctor || wrong "the warning stays"
-right "doctor names the sequence for which n2 waits"
+right "n2 has joined during the sequence"
