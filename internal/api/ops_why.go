@@ -122,7 +122,7 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	}
 	isAppOrProgram := isApp || program != nil
 	if isAppOrProgram && e.state != process.Running.String() {
-		o.addClusterWait(&e)
+		e.addReason(explainClusterWait(o.view(), &o.clusterOptions))
 	}
 	e.addUnknown(list.Unknown)
 	if program != nil {
@@ -183,6 +183,10 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 	if clusterProcess == nil && !exists {
 		return o.explainNode(ctx, view, name, now)
 	}
+	isManaged := isManagedProcess(view, clusterProcess)
+	if isManaged && len(clusterProcess.Running) == 0 {
+		view = view.WithVerdicts()
+	}
 	// The name "all" is always valid, so the error can be ignored.
 	others, _ := o.resolveTargets([]any{"all"})
 	others = slices.DeleteFunc(others, func(t target) bool { return t.identifier == "" })
@@ -210,7 +214,7 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		at := newestChange(other.Causes)
 		isPreferred := at > latest || e.state == ""
 		// The running copy of a managed process determines its state, even if another copy has changed later.
-		if isManagedProcess(view, clusterProcess) && isRunning != (e.state == process.Running.String()) {
+		if isManaged && isRunning != (e.state == process.Running.String()) {
 			isPreferred = isRunning
 		}
 		if isPreferred {
@@ -235,10 +239,11 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 			clusterProcess.Explanation()))
 		e.add(whyDetail, describeNodeRule(view, clusterProcess)...)
 	}
-	isDue := clusterProcess != nil && clusterProcess.Desired && !clusterProcess.IsReplica && len(running) == 0
-	hasIdleReason := e.state == process.Stopped.String() && absent == nil
-	if isDue && !hasIdleReason {
-		o.addClusterWait(&e)
+	// The summary of a STOPPED copy has the verdict already, unless one of the two cases above has replaced it.
+	hasVerdict := e.state == process.Stopped.String() && absent == nil &&
+		(clusterProcess == nil || clusterProcess.Explanation() == "")
+	if isManaged && !hasVerdict && len(running) == 0 && isDue(view, clusterProcess) {
+		e.addReason(explainObstacle(view, clusterProcess, &o.clusterOptions))
 	}
 	saysRunning := e.state == process.Running.String()
 	if len(running) > 0 && (!saysRunning || needsNodeLine(view, clusterProcess)) {

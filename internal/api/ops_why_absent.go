@@ -82,7 +82,7 @@ func (c *absentCopy) explainStay(view *cluster.View, p *cluster.ProcessView) []s
 	isLost := c.at.Info.SpawnErrKind == process.SpawnErrNodeLost
 	isService := isManagedProcess(view, p) && !p.Rules.WaitExit && !p.RunsOnSchedule()
 	stays := p.Rules.RunningFailure == rules.RunningFailureContinue && p.Rules.Partition != rules.Quorum
-	if !isLost || !isService || !stays || !p.Desired {
+	if !isLost || !isService || !stays || !p.Desired || doctor.IsStartPending(view.Verdict(p)) {
 		return nil
 	}
 	node := nameNode(view, c.node.Identifier)

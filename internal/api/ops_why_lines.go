@@ -125,7 +125,8 @@ func (e *explanation) texts(kind whyKind) (texts []string) {
 func (e *explanation) withoutRepeats(kind whyKind) []string {
 	return slices.DeleteFunc(e.texts(kind), func(line string) bool {
 		return line != "" && slices.ContainsFunc(e.problems, func(p doctor.Problem) bool {
-			return line == p.Problem || line == p.Problem+": "+p.Hint || slices.Contains(p.Evidence, line)
+			repeatsText := line == p.Problem || line == p.Hint || line == p.Problem+": "+p.Hint
+			return repeatsText || slices.Contains(p.Evidence, line)
 		})
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
@@ -28,11 +29,14 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 	view, options := o.view(), &o.clusterOptions
 	p, hasRules := view.Process(local.Info.Namespec()), o.hasRulesFiles()
 	isManaged := isManagedProcess(view, p)
+	if isManaged && len(p.Running) == 0 {
+		view = view.WithVerdicts()
+	}
 	switch {
 	case local.Info.Disabled:
 		return idleReason{clause: "it is disabled", advice: "supervisorctl enable " + local.Spec.Program + " lets it start"}
-	case isManaged && p.Desired && len(p.Running) == 0:
-		return cmp.Or(explainClusterWait(view, options), explainDesired(view, p))
+	case isManaged && isDue(view, p):
+		return explainDue(view, p, options)
 	case !local.Info.Start.IsZero():
 		return idleReason{}
 	case isManaged && !p.RunsOnSchedule():
@@ -71,10 +75,9 @@ func (o *operations) hasRulesFiles() bool {
 	return o.running != nil && o.running.Supvisors != nil && len(o.running.Supvisors.RulesFiles) > 0
 }
 
-// addClusterWait adds the lines of explainClusterWait to an explanation.
-func (o *operations) addClusterWait(e *explanation) {
-	wait := explainClusterWait(o.view(), &o.clusterOptions)
-	for _, line := range []string{wait.clause, wait.advice} {
+// addReason adds the lines of a reason to an explanation.
+func (e *explanation) addReason(reason idleReason) {
+	for _, line := range []string{reason.clause, reason.advice} {
 		if line != "" {
 			e.add(whyDetail, line)
 		}
@@ -119,71 +122,64 @@ func nameAwaitedNodes(view *cluster.View, options *cluster.Config) string {
 	return strings.Join(nicks, ", ")
 }
 
-// explainDesired returns why a working cluster has not started a process that should run.
-func explainDesired(view *cluster.View, p *cluster.ProcessView) idleReason {
-	app := view.Application(p.Namespec.Group)
-	earlier := findUnfinishedStart(view, app, p)
-	if earlier == nil {
-		missing, _ := view.MissingProcess(app, p)
-		return idleReason{clause: missing.Reason}
-	}
-	goal := "to be RUNNING"
-	if earlier.Rules.WaitExit {
-		goal = "to exit (wait_exit)"
-	}
-	return idleReason{
-		clause: fmt.Sprintf("the start sequence waits for %s %s", earlier.Namespec, goal),
-		advice: doctor.WhyCommand(earlier.Namespec.String()) + " explains that process",
-	}
+// isDue reports whether a managed process runs nowhere, although it should run or the cluster is about to start it.
+func isDue(view *cluster.View, p *cluster.ProcessView) bool {
+	return len(p.Running) == 0 && (p.Desired || doctor.IsStartPending(view.Verdict(p)))
 }
 
-// findUnfinishedStart returns a process that precedes p in the start sequence and is still under way, or nil. The
-// applications wait for each other only in the state DISTRIBUTION.
-func findUnfinishedStart(
-	view *cluster.View, own *cluster.ApplicationView, p *cluster.ProcessView,
-) *cluster.ProcessView {
-	precedes := func(a, b int) bool { return 0 < a && a < b }
-	isDistributing := view.Self.Modes.State == cluster.Distribution
-	for _, app := range view.Applications {
-		isEarlierApp := isDistributing && precedes(app.Rules.StartSequence, own.Rules.StartSequence)
-		for _, q := range app.Processes {
-			startsWithEarlierApp := isEarlierApp && q.Rules.StartSequence > 0
-			isEarlierInOwnApp := app == own && precedes(q.Rules.StartSequence, p.Rules.StartSequence)
-			isEarlier := startsWithEarlierApp || isEarlierInOwnApp
-			hasFinishedStart := q.State == process.Running && !q.Rules.WaitExit
-			isUnderWay := q.State.IsRunning() && !hasFinishedStart
-			if isEarlier && isUnderWay && q.FollowsSequence() {
-				return q
-			}
-		}
+// explainDue returns why the cluster has not started a process for which isDue is true.
+func explainDue(view *cluster.View, p *cluster.ProcessView, options *cluster.Config) idleReason {
+	if reason := explainObstacle(view, p, options); reason.clause != "" {
+		return reason
 	}
-	return nil
+	missing, _ := view.MissingProcess(view.Application(p.Namespec.Group), p)
+	return idleReason{clause: missing.Reason}
+}
+
+// explainObstacle returns what stands between a process for which isDue is true and its start. It returns the zero
+// value if the last run of the process is the whole explanation.
+func explainObstacle(view *cluster.View, p *cluster.ProcessView, options *cluster.Config) idleReason {
+	verdict := view.Verdict(p)
+	reason := idleReason{clause: verdict.String(), advice: doctor.Advise(verdict)}
+	// A sequence continues through an election, so its wait says more than the state of the cluster.
+	if verdict.Act == plan.Wait && verdict.Reason != plan.AwaitsElection {
+		return reason
+	}
+	if wait := explainClusterWait(view, options); wait.clause != "" {
+		return wait
+	}
+	if doctor.IsStartPending(verdict) || verdict.Blocker != nil {
+		return reason
+	}
+	return idleReason{}
 }
 
 // explainUnusedCopy returns why this node has never started a managed process. It applies when the process runs on
 // another node, or when the cluster does not need it to run.
 func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
-	app, latest := view.Application(p.Namespec.Group), doctor.LatestCopy(p)
+	if len(p.Running) > 0 {
+		return idleReason{clause: "the cluster runs it on " + nameNode(view, p.Running[0])}
+	}
+	verdict, latest := view.Verdict(p), doctor.LatestCopy(p)
+	app := view.Application(p.Namespec.Group)
 	start := "supervisorctl start_process CONFIG " + p.Namespec.String() + " starts it now"
 	switch {
-	case len(p.Running) > 0:
-		return idleReason{clause: "the cluster runs it on " + nameNode(view, p.Running[0])}
-	case p.StoppedByUser:
-		return idleReason{clause: "a user has stopped it or its application", advice: start}
+	case verdict.Reason == plan.StoppedByUser:
+		return idleReason{clause: verdict.String(), advice: start}
 	case latest != nil:
 		return idleReason{clause: "it last ran on " + nameNode(view, latest.Identifier)}
-	case p.Rules.StartSequence <= 0:
+	case verdict.Reason == plan.NotWanted && p.Rules.StartSequence <= 0:
 		return idleReason{
 			clause: "the rules give the program no start_sequence, so the cluster does not start it",
 			advice: start + "; supvisors check --rule " + p.Namespec.String() + " shows its rules",
 		}
-	case app.Rules.StartSequence <= 0:
+	case verdict.Reason == plan.NotWanted && app.Rules.StartSequence <= 0:
 		return idleReason{
 			clause: "the rules give the application " + app.Name + " no start_sequence, so the cluster does not start it",
 			advice: "supervisorctl start_application CONFIG " + app.Name + " starts it now",
 		}
 	}
-	return idleReason{clause: "it has finished earlier, so the cluster does not start it again"}
+	return idleReason{clause: verdict.String(), advice: doctor.Advise(verdict)}
 }
 
 // describeAwaitedExit returns a line for a running process whose exit a start sequence awaits. p may be nil.
