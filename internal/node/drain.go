@@ -40,11 +40,11 @@ func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier strin
 			stall.await(append(replicas, runningTasks(v, n)...))
 			moving = moving || len(stall.awaited) > 0
 			remaining = remaining || n.Availability != cluster.Draining && holdsReplicas(v, identifier)
-			switch state := v.Self.Modes.State; {
-			case state == cluster.Election || state == cluster.Distribution || moving && v.Master() != nil:
+			switch {
+			case isDrainPaused(v) || moving && v.Master() != nil:
 				// The drain is in progress, or will continue after this temporary state.
 				quietTimer = nil
-			case state != cluster.Operation && state != cluster.Conciliation || v.Master() == nil:
+			case !hasWorkingMaster(v):
 				return ErrNoMaster
 			case !remaining && !isClusterBusy(v):
 				return stickyErr
@@ -101,12 +101,12 @@ func hasLockedProcesses(v *cluster.View, n *cluster.InstanceView) bool {
 func drainProgress(
 	v *cluster.View, n *cluster.InstanceView, seenRunning map[process.Namespec]bool,
 ) (remaining, moving bool) {
-	isBusy := isClusterBusy(v)
 	for _, app := range v.Applications {
 		if !app.Rules.Managed {
 			continue
 		}
 		locked := slices.Contains(n.Locks, app.Name)
+		hasJob := slices.ContainsFunc(v.Instances, func(m *cluster.InstanceView) bool { return delaysMoveOf(m, app.Name) })
 		for _, p := range app.Processes {
 			if p.IsReplica {
 				continue
@@ -115,7 +115,7 @@ func drainProgress(
 				seenRunning[p.Namespec] = true
 				if !locked {
 					remaining = true
-					moving = moving || isBusy
+					moving = moving || hasJob
 				}
 			}
 			// A process that waits for its dependencies does not count as moving, because they may never start.
@@ -124,7 +124,9 @@ func drainProgress(
 			moving = moving || !waits && isChanging && wasHeld(n, p.Namespec, seenRunning)
 		}
 	}
-	isMovable := func(ns process.Namespec) bool { return seenRunning[ns] && !slices.Contains(n.Locks, ns.Group) }
+	isMovable := func(ns process.Namespec) bool {
+		return wasHeld(n, ns, seenRunning) && !slices.Contains(n.Locks, ns.Group)
+	}
 	hasPendingStart := func(m *cluster.InstanceView) bool {
 		return m.State == cluster.InstanceRunning && slices.ContainsFunc(m.Modes.PendingStarts, isMovable)
 	}

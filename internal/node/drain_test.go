@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -78,5 +79,45 @@ func TestDrainNamesStickyAppThatIsStopped(t *testing.T) {
 	err := WaitDrain(t.Context(), views, "n1")
 	if err == nil || !strings.Contains(err.Error(), "run supervisorctl data move shop NODE, and") {
 		t.Errorf("got %v, want the command that moves shop", err)
+	}
+}
+
+func TestDrainIgnoresOtherApplications(t *testing.T) {
+	waits := map[string]func(context.Context, <-chan *cluster.View) error{
+		"remote": func(ctx context.Context, views <-chan *cluster.View) error { return WaitDrain(ctx, views, "n1") },
+		"local":  WaitLocalDrain,
+	}
+	for _, tt := range []struct {
+		name, wait, job string
+		view            drainView
+		want            error
+	}{
+		{name: "a process that stays", wait: "remote", job: "index", view: drainView{here: process.Running}},
+		{name: "a distribution", wait: "remote", job: "index", view: drainView{state: cluster.Distribution}},
+		{name: "a local distribution", wait: "local", job: "index", view: drainView{state: cluster.Distribution}},
+		{name: "a local start", wait: "local", job: "index"},
+		{
+			name: "its own application", wait: "remote", job: "web", view: drainView{here: process.Running},
+			want: context.DeadlineExceeded,
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				v := tt.view.view()
+				v.Starts = 1
+				for _, n := range v.Instances {
+					n.Modes.Protocol = cluster.CurrentProtocol
+					n.Modes.Starting = true
+					n.Modes.Jobs = []string{tt.job}
+				}
+				views := make(chan *cluster.View, 1)
+				views <- v
+				ctx, cancel := context.WithTimeout(t.Context(), 2*orderTransitTime)
+				defer cancel()
+				if err := waits[tt.wait](ctx, views); !errors.Is(err, tt.want) {
+					t.Errorf("got %v, want %v", err, tt.want)
+				}
+			})
+		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -28,11 +29,10 @@ func WaitLocalDrain(ctx context.Context, views <-chan *cluster.View) error {
 	for {
 		select {
 		case v := <-views:
-			switch state := v.Self.Modes.State; {
-			case state == cluster.Election || state == cluster.Distribution:
-				// These states are temporary, and the drain continues after them.
+			switch {
+			case isDrainPaused(v):
 				quietTimer = nil
-			case state != cluster.Operation && state != cluster.Conciliation || v.Master() == nil:
+			case !hasWorkingMaster(v):
 				return ErrNoMaster
 			case hasPendingMoves(v, seenRunning):
 				quietTimer = nil
@@ -49,6 +49,33 @@ func WaitLocalDrain(ctx context.Context, views <-chan *cluster.View) error {
 	}
 }
 
+// isDrainPaused reports whether the cluster is in a temporary state in which its Master moves no process. Only a Master
+// of release 0.5 or older waits for the end of a distribution.
+func isDrainPaused(v *cluster.View) bool {
+	state, master := v.Self.Modes.State, v.Master()
+	movesAtOnce := master != nil && master.Modes.Protocol >= cluster.TicketsProtocol
+	return state == cluster.Election || state == cluster.Distribution && !movesAtOnce
+}
+
+// hasWorkingMaster reports whether the cluster has a Master that places processes.
+func hasWorkingMaster(v *cluster.View) bool {
+	state := v.Self.Modes.State
+	isWorking := state == cluster.Distribution || state == cluster.Operation || state == cluster.Conciliation
+	return isWorking && v.Master() != nil
+}
+
+// delaysMoveOf reports whether a node has a job that moves an application, or that has to end before the move. A node
+// of release 0.5 or older runs its jobs in turn, so any of them counts.
+func delaysMoveOf(n *cluster.InstanceView, application string) bool {
+	if n.State != cluster.InstanceRunning {
+		return false
+	}
+	if n.Modes.Protocol < cluster.TicketsProtocol {
+		return n.Modes.Starting || n.Modes.Stopping
+	}
+	return slices.Contains(n.Modes.Jobs, application)
+}
+
 // isClusterBusy reports whether any running node is starting or stopping processes.
 func isClusterBusy(v *cluster.View) bool {
 	return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {
@@ -59,7 +86,7 @@ func isClusterBusy(v *cluster.View) bool {
 // hasPendingMoves reports whether a managed process or a replica is yet to be moved away from this node. It
 // adds the processes that it finds running here to seenRunning.
 func hasPendingMoves(v *cluster.View, seenRunning map[process.Namespec]bool) bool {
-	remaining := len(movingReplicas(v, v.Self, seenRunning, false)) > 0 || v.Starts+v.Stops > 0 ||
+	remaining := len(movingReplicas(v, v.Self, seenRunning, false)) > 0 || hasOwnMoves(v) ||
 		v.Self.Availability != cluster.Draining && holdsReplicas(v, v.Self.Identifier)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
@@ -78,4 +105,17 @@ func hasPendingMoves(v *cluster.View, seenRunning map[process.Namespec]bool) boo
 		return n.State == cluster.InstanceRunning &&
 			slices.ContainsFunc(n.Modes.PendingStarts, func(ns process.Namespec) bool { return seenRunning[ns] })
 	})
+}
+
+// hasOwnMoves reports whether this node has jobs that its drain must wait for. The Master takes over the other jobs of
+// a node that leaves, unless a node has release 0.5 or older.
+func hasOwnMoves(v *cluster.View) bool {
+	isOld := func(n *cluster.InstanceView) bool {
+		return n.State == cluster.InstanceRunning && n.Modes.Protocol < cluster.TicketsProtocol
+	}
+	if slices.ContainsFunc(v.Instances, isOld) {
+		return v.Starts+v.Stops > 0
+	}
+	isMove := func(t cluster.SharedTicket) bool { return t.Start.Kind == plan.Drain }
+	return slices.ContainsFunc(v.Self.Modes.Tickets, isMove)
 }

@@ -23,7 +23,7 @@ func (a *Agent) Cancel(_ context.Context, id string, avoid bool) error {
 	if err != nil || ended {
 		return err
 	}
-	if a.cluster.View().Self.Modes.State != cluster.Operation || a.currentRegistration().state == agent.Unconfiguring {
+	if a.cluster.View().EffectiveState() != cluster.Operation || a.currentRegistration().state == agent.Unconfiguring {
 		return &agent.Conflict{Text: "an agreement can only be cancelled while the cluster is in OPERATION"}
 	}
 	if !a.registry.beginCancel(id) { // The agreement is already being canceled.

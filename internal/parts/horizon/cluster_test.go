@@ -257,3 +257,33 @@ func TestRealCluster(t *testing.T) {
 		return nodes[1].View().Instances[0].Availability == cluster.Serving
 	})
 }
+
+// redistributing is a cluster whose Master distributes the applications again, as after the return of a node.
+type redistributing struct{ Cluster }
+
+func (c redistributing) View() *cluster.View {
+	v := *c.Cluster.View()
+	self := *v.Self
+	self.Modes.State = cluster.Distribution
+	v.Self = &self
+	return &v
+}
+
+func TestCancelDuringRedistribution(t *testing.T) {
+	w := newWorld(t, strings.ReplaceAll(web, "startsecs=0", "startsecs=0\nautostart=false"), nil)
+	nodes := w.realNodes()
+	w.change = func(c *Config) { c.Cluster, c.Membership = redistributing{Cluster: OfNode(nodes[0])}, nodes[0] }
+	w.again()
+	supervisortest.Until(t, "web runs, and the Master has operated", func() bool {
+		master := nodes[0].View().Master()
+		return where(nodes[0]) == "a n1, b n1" && master != nil && master.Modes.HasOperated
+	})
+	app := w.Application("web")
+	w.history.mu.Lock()
+	w.history.agreements = []agent.Agreement{{ID: "1", Workload: app.Workload()}}
+	w.history.mu.Unlock()
+	if err := w.Cancel(t.Context(), "1", true); err != nil {
+		t.Fatal(err)
+	}
+	supervisortest.Until(t, "web has moved", func() bool { return where(nodes[0]) == "a n2, b n2" })
+}
