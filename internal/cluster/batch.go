@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Reconciling after an event visits all commands and all nodes, and so do the readers of each new View.
+// Reconciling after an event visits all tickets and all nodes, and so do the readers of each new View.
 // Starting a large application produces thousands of events, as do the startup, ticks and deploys of a large
 // cluster. The Core applies such events immediately, but reconciles only once per batch.
 

@@ -245,7 +245,7 @@ func (c *Core) handleProcessChange(n *node, info *ProcessInfo) {
 	}
 	p = c.storeProcess(n, info)
 	if known && before.State == info.State {
-		// The deadline of a command depends on whether its process waits for other processes.
+		// The deadline of a ticket depends on whether its process waits for other processes.
 		if before.WaitsForOthers || info.WaitsForOthers {
 			c.notifyJobs(p, n)
 		}

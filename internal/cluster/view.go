@@ -19,8 +19,8 @@ type View struct {
 	Self         *InstanceView
 	Instances    []*InstanceView    // Instances lists the nodes of supvisors_list, then the other nodes.
 	Applications []*ApplicationView // Applications is sorted by name.
-	Starts       int                // Starts counts the local node's planned and running start commands.
-	Stops        int                // Stops counts the local node's planned and running stop commands.
+	Starts       int                // Starts counts the local node's tickets.
+	Stops        int                // Stops counts the local node's planned and running stops.
 	Facts        []Fact             // Facts is the recent history, oldest first. See UnreadFacts.
 	Programs     []*ProgramView     // Programs lists the replicated programs, sorted by group and name.
 	// Batches holds the answers to the LocalBatchWanted events, by their IDs.

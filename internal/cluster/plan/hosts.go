@@ -294,6 +294,7 @@ func (s *scope) hasLaterApplicationOn(n *Node) bool {
 	isOnHost := func(id string) bool { return s.nodes[id] != nil && s.nodes[id].Host == n.Host }
 	mayRunThere := func(p *Process) bool { return slices.ContainsFunc(p.Nodes, isOnHost) }
 	return slices.ContainsFunc(s.Applications, func(other Application) bool {
-		return Position(other.Sequence) > s.app.Sequence && other.IsManaged && slices.ContainsFunc(other.Processes, mayRunThere)
+		isLater := Position(other.Sequence) > s.app.Sequence
+		return isLater && other.IsManaged && slices.ContainsFunc(other.Processes, mayRunThere)
 	})
 }
