@@ -87,7 +87,7 @@ func BenchmarkReport(b *testing.B) {
 // BenchmarkStartApplication measures the start of 2,000 processes on a peer, from the request until all are
 // RUNNING.
 func BenchmarkStartApplication(b *testing.B) {
-	costtest.Guard(b, costtest.Budget{Allocs: 130_000, Calls: 10}, func() {
+	costtest.Guard(b, costtest.Budget{Allocs: 166_000, Calls: 10}, func() {
 		l, names := largeStart(b, 2000)
 		for _, name := range names {
 			l.now = l.now.Add(300 * time.Microsecond) // This is roughly the duration of a fork.

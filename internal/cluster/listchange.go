@@ -13,18 +13,24 @@ type ListPiece[T comparable] struct {
 
 // diffLists returns the change that turns before into after.
 func diffLists[T comparable](before, after []T) ListChange[T] {
+	return diffListsByKey(before, after, func(item T) T { return item })
+}
+
+// diffListsByKey is like diffLists, and looks for each item by its key. A map would allocate a large item as a key.
+func diffListsByKey[T, K comparable](before, after []T, keyOf func(T) K) ListChange[T] {
 	var (
 		change  ListChange[T]
-		indexOf map[T]int // indexOf is built at the first difference, because most lists have none.
+		indexOf map[K]int // indexOf is built at the first difference, because most lists have none.
 		next    int       // next is the index in before that would extend the last piece.
 	)
 	for _, item := range after {
 		index, isKept := next, next < len(before) && before[next] == item
 		if !isKept {
 			if indexOf == nil {
-				indexOf = indexItems(before)
+				indexOf = indexItems(before, keyOf)
 			}
-			index, isKept = indexOf[item]
+			index, isKept = indexOf[keyOf(item)]
+			isKept = isKept && before[index] == item
 		}
 		if isKept {
 			change = change.keep(index)
@@ -36,10 +42,10 @@ func diffLists[T comparable](before, after []T) ListChange[T] {
 	return change
 }
 
-func indexItems[T comparable](list []T) map[T]int {
-	indexOf := make(map[T]int, len(list))
+func indexItems[T any, K comparable](list []T, keyOf func(T) K) map[K]int {
+	indexOf := make(map[K]int, len(list))
 	for i, item := range list {
-		indexOf[item] = i
+		indexOf[keyOf(item)] = i
 	}
 	return indexOf
 }

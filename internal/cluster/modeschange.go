@@ -38,7 +38,7 @@ func diffModes(a, b *Modes) *ModesChange {
 	change := &ModesChange{
 		Lost:          diffLists(a.Lost, b.Lost),
 		PendingStarts: diffLists(a.PendingStarts, b.PendingStarts),
-		Tickets:       diffLists(a.Tickets, b.Tickets),
+		Tickets:       diffListsByKey(a.Tickets, b.Tickets, SharedTicket.name),
 		PendingStops:  diffLists(a.PendingStops, b.PendingStops),
 		Jobs:          diffLists(a.Jobs, b.Jobs),
 		Done:          diffLists(a.Done, b.Done),

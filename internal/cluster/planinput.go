@@ -62,7 +62,11 @@ func (c *Core) decide() []plan.Verdict {
 }
 
 func (c *Core) describeLocalWork() localWork {
-	work := localWork{isSettled: c.isPrediction || c.isStable(), voters: c.leaseVoters, awaitStrategy: c.listAwaitingStrategy()}
+	work := localWork{
+		awaitStrategy: c.listAwaitingStrategy(),
+		isSettled:     c.isPrediction || c.isStable(),
+		voters:        c.leaseVoters,
+	}
 	for _, j := range c.stopper.jobs {
 		work.stopping = append(work.stopping, j.app.name)
 	}
@@ -187,7 +191,7 @@ func (s *planSource) chooseTickets() []plan.Ticket {
 		}
 		for _, t := range others {
 			if indexOf == nil {
-				indexOf = indexItems(mapSlice(tickets, func(t plan.Ticket) process.Namespec { return t.Process }))
+				indexOf = indexItems(tickets, func(t plan.Ticket) process.Namespec { return t.Process })
 			}
 			switch i, isHeld := indexOf[t.Process]; {
 			case !isHeld:

@@ -19,7 +19,7 @@ func TestRemovedLeavesNoReference(t *testing.T) {
 		},
 		"first:load", "later:api")
 	l.wait(minSynchro)
-	if !l.c.starter.isBusy() || l.c.starter.jobOf(l.c.byApp["later"]) == nil {
+	if !l.c.starter.isBusy() || !l.c.byApp["later"].startJob.isActive() {
 		t.Fatalf("the start of later does not wait: %+v", l.c.starter)
 	}
 	l.c.conciliated = []*proc{l.c.find(process.ParseNamespec("later:api"))}

@@ -25,6 +25,8 @@ type SharedTicket struct {
 	IsInherited bool `json:"inherited,omitempty"`
 }
 
+func (s SharedTicket) name() process.Namespec { return s.Start.Process }
+
 func (t *ticket) publish() SharedTicket {
 	shared := SharedTicket{
 		Start:         t.Ticket,

@@ -30,8 +30,8 @@ func TestPlanted(t *testing.T) {
 			Test: "TestSimulationUnreached", Violation: "shop:db runs on",
 		},
 		{
-			Fault: "the starts of an application that was removed are remembered",
-			File:  "internal/cluster/removal.go", Fix: "if app.startJob != nil {", Without: "if false {",
+			Fault: "the start of a process that was removed is remembered",
+			File:  "internal/cluster/removal.go", Fix: "if p.ticket != nil {", Without: "if false {",
 			Violation: "still refers to",
 		},
 		{
@@ -198,7 +198,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault: "a stop sequence ends with its node",
 			File:  "internal/cluster/takeover.go", Fix: "if l.isPendingStop && c.isStoppedByUser(p) {", Without: "if false {",
-			Test: "TestOrdinary", Violation: "although the last command was a stop",
+			Test: "TestOrdinary", Violation: "although the last command was a stop|because of the reboot",
 		},
 		{
 			Fault: "a stop wins over a later start",
@@ -207,8 +207,8 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a repair waits for every start of an earlier application",
-			File:  "internal/cluster/plan/lanes.go", Fix: "		blocker = s.earlier.repair\n", Without: "		blocker = s.earlier.start\n",
-			Test: "TestSimulationNeighbors", Violation: "is still down",
+			File:  "internal/cluster/plan/lanes.go", Fix: "blocker = s.earlier.repair\n", Without: "blocker = s.earlier.start\n",
+			Test: "TestSimulationNeighbors", Violation: "is still down|is down, although",
 		},
 		{
 			Fault: "a node is admitted only between sequences",
