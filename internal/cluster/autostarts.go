@@ -9,13 +9,14 @@ import (
 )
 
 // This file has the events for which the Master issues tickets without a request or a failure: an election, the return
-// of a node, an update, and a required process that has become ready. plan.Decide sorts out what need not start.
+// of a node, an update, and a required process that has become ready. plan.Decide withdraws the tickets of the
+// processes that need not start.
 
 // isActingMaster reports whether the local node is the Master, and its election has ended.
 func (c *Core) isActingMaster() bool { return c.isMaster() && c.state().hasActiveMaster() }
 
-// startApplications issues the tickets of the state DISTRIBUTION. As in Supvisors, they cover the whole sequence of each
-// application with a start_sequence that has never run or lacks a process.
+// startApplications issues the tickets of the state DISTRIBUTION. As in Supvisors, they cover the whole sequence of
+// each application with a start_sequence that has never run or lacks a process.
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
 		c.forgivePrematureSteps(app)
@@ -78,8 +79,9 @@ func newAutomaticTicket(p *proc, kind plan.Kind) *ticket {
 	return t
 }
 
-// issueDueTickets issues tickets for the due processes, and for the later processes that have waited for them. A process
-// that has a ticket stays due, because that start may fail for reasons from before the event.
+// issueDueTickets issues tickets for the due processes (see downtime.go), and for the stopped processes that follow a
+// required one of them. A process that has an active ticket stays due, because that start may fail for a reason that
+// the return of the node or the update has since removed.
 func (c *Core) issueDueTickets() {
 	if !c.hasDueProcesses {
 		return

@@ -101,8 +101,9 @@ func (c *Core) markDueOn(n *node) {
 	}
 }
 
-// hasIdledBeside reports whether a process is stopped although another node than n could have taken it all along, as
-// after a halted sequence. A node that has just started cannot know that.
+// hasIdledBeside reports whether a process is stopped although a node other than n could have taken it all along, as
+// after a halted sequence. It returns false until the local node has reached OPERATION, because a node that has just
+// started does not know the history.
 func (c *Core) hasIdledBeside(p *proc, n *node) bool {
 	if !c.self.modes.HasOperated || !p.isManaged() || p.state != process.Stopped || p.downtime.IsRunForgotten {
 		return false

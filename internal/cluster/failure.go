@@ -158,7 +158,7 @@ func (c *Core) clearLoss(p *proc) {
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p })
 }
 
-// clearFailure is like clearLoss, but keeps a pending stop.
+// clearFailure is like clearLoss, but keeps the entry if it records a pending stop.
 func (c *Core) clearFailure(p *proc) {
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool { return l.proc == p && !l.isPendingStop })
 }
@@ -209,8 +209,8 @@ func (c *Core) isReadyForRepair(l loss) bool {
 	return l.proc.frozen == nil && !c.waitsForNode(l.proc) && !c.isLeftToPeer(l)
 }
 
-// continueSequences lets a new Master continue the sequences of clients before it starts anything by itself. The failure
-// strategies follow later.
+// continueSequences lets a new Master continue the sequences of clients before it starts anything by itself. The
+// failure strategies follow later.
 func (c *Core) continueSequences() {
 	isSequence := func(l loss) bool {
 		return (l.ticket != nil || l.isPendingStop) && !c.awaitsStrategy(l.proc.app) && c.isReadyForRepair(l)
@@ -299,8 +299,8 @@ func (c *Core) setStandaloneAutorestart(isStandalone bool) {
 	}
 }
 
-// triggerFailures creates jobs for the queued failure reactions. All wait until their application has no stop job. Those
-// that stop the application also wait for the end of its start sequence.
+// triggerFailures creates jobs for the queued failure reactions. All wait until their application has no stop job.
+// Those that stop the application also wait for the end of its start sequence.
 func (c *Core) triggerFailures() {
 	isIdle := func(app *application) bool { return app.stopJob == nil && !app.startJob.isCommitted() }
 	cause, h := Cause{Kind: ByFailure}, &c.failures

@@ -301,7 +301,7 @@ func (c *Core) nextWorking(gone []*node) State {
 	case state == Conciliation && !c.isConciliating():
 		c.conciliateAgain()
 	}
-	// No state holds these up, because a sequence or a conflict may last until a user acts.
+	// The following work runs in every working state, because a sequence or a conflict may last until a user acts.
 	c.drainNodes()
 	c.failOver()
 	c.resumeDeferred()
@@ -310,15 +310,15 @@ func (c *Core) nextWorking(gone []*node) State {
 	return c.state()
 }
 
-// isDistributing reports whether the state DISTRIBUTION has to last, because the Master is starting processes by itself.
-// Only the first distribution of a cluster delays a conciliation.
+// isDistributing reports whether the state DISTRIBUTION has to last, because the Master is starting processes by
+// itself. Only the first distribution of a cluster delays a conciliation.
 func (c *Core) isDistributing() bool {
 	isOwnStart := func(t *ticket) bool { return t.isStarting() && !t.cause.Kind.isFromClient() }
 	return c.starter.has(isOwnStart) && !(c.self.modes.HasOperated && c.hasUnattendedConflict())
 }
 
-// mayAdmitNodes reports whether the election that admits a node would end no sequence. It would if a node of an earlier
-// release took part, because such a node does not expect the jobs of the Master to continue.
+// mayAdmitNodes reports whether a node can be admitted without ending a sequence. Admitting a node causes an election,
+// and a node with release 0.5 or older does not expect the jobs of the Master to continue through one.
 func (c *Core) mayAdmitNodes() bool {
 	return c.allNodesSpeak(TicketsProtocol) || c.state() != Distribution && !c.isClusterBusy()
 }

@@ -110,9 +110,9 @@ func (c *Core) notifyJobs(p *proc, n *node) (failed bool) {
 	return failed
 }
 
-// loseOrders ends the starts and stops in progress on a node, because that node or its process is gone and no event will
-// arrive. If only is not nil, the other processes are not affected. This counts as a starting failure and not as a running
-// failure. However, if the start was repairing a running failure, that failure is recorded again.
+// loseOrders ends the starts and stops in progress on a node, because that node or its process is gone and no event
+// will arrive. If only is not nil, the other processes are not affected. This counts as a starting failure and not as a
+// running failure. However, if the start was repairing a running failure, that failure is recorded again.
 func (c *Core) loseOrders(n *node, only *proc) {
 	isLost := func(p *proc, d *delivery) bool { return d.node == n && (only == nil || p == only) }
 	for _, t := range c.starter.find(func(t *ticket) bool { return t.IsUnderWay && isLost(t.proc, &t.delivery) }) {
@@ -162,7 +162,8 @@ func (c *Core) loseJobs(gone []*node) {
 	}
 }
 
-// forgetTriedSteps lets the jobs run their steps again, because a node may have been lost with the effect of one.
+// forgetTriedSteps lets the jobs run their steps again, because the effect of a step, such as a mount, may have been
+// lost with a node.
 func (c *Core) forgetTriedSteps() {
 	for _, j := range c.starter.jobs {
 		j.tried = matching(j.tried, func(name process.Namespec) bool {

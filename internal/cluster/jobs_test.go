@@ -475,7 +475,8 @@ func TestStopBeforeRestart(t *testing.T) {
 	}
 }
 
-// TestOvertake checks that a repair does not wait for a user's start of another application, but a second such start does.
+// TestOvertake checks that a repair does not wait for a user's start of another application, but a second such start
+// does.
 func TestOvertake(t *testing.T) {
 	l := operation(t, waitExitRules+`<application name="shop"><programs>
 		<program name="db"><start_sequence>1</start_sequence><running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application>

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// This file describes the cluster to plan.Decide. The Core and its Views use the same description, so the verdict that
-// explains a start is the one that has decided it.
+// This file describes the cluster to plan.Decide. The Core and its Views use the same description, so users see the
+// same verdicts that the Core acts on.
 
 // planSource holds the immutable values from which the input of plan.Decide is assembled.
 type planSource struct {
@@ -298,7 +298,7 @@ func (c *Core) describeNodes(p *proc, d *plan.Process) {
 // describeRuns fills in what the nodes report about the runs of a process.
 func (c *Core) describeRuns(p *proc, d *plan.Process) {
 	var last *ProcessInfo
-	// A node that has restarted knows of no run, and the run was then most likely its own.
+	// If no node reports a run, assume that the local node ran the process and has restarted since.
 	d.LastNode = c.cfg.Self
 	for _, n := range c.nodes {
 		info, id := p.infos[n], n.id.Identifier

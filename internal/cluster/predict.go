@@ -274,7 +274,7 @@ func (c *Core) clone() *Core {
 	return t
 }
 
-// dropWork clears what a node is doing, whose end a prediction would not see.
+// dropWork clears the work in progress of a node, because a prediction would wait for its end forever.
 func (m *Modes) dropWork() {
 	m.Tickets = nil
 	m.PendingStarts = nil

@@ -17,8 +17,8 @@ func (c *Core) noteStepFailure(p *proc) {
 	}
 }
 
-// forgivePrematureSteps marks the failed steps of an application before which a process can run now that could not when
-// the step failed.
+// forgivePrematureSteps marks a failed step of an application as premature if more of its predecessors are available
+// now than when the step failed.
 func (c *Core) forgivePrematureSteps(app *application) {
 	for _, p := range app.procs {
 		if then := p.downtime.PredecessorsAtFailure; then != nil && c.countAvailablePredecessors(p) > *then {

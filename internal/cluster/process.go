@@ -50,7 +50,7 @@ type proc struct {
 	frozen   *Frozen
 	failover failover
 	downtime downtime
-	// isStoppingForRestart is true from an order with Again until the local copy has stopped.
+	// isStoppingForRestart is true from the receipt of a stop order with Order.Again until the local copy has stopped.
 	isStoppingForRestart bool
 	// ticket is the start that the local node owes for the process, or nil.
 	ticket *ticket

@@ -90,9 +90,9 @@ func (c *Core) mergeRecords(list []Record) {
 	}
 }
 
-// mergePeerRecords is like mergeRecords for the records that a peer has sent. If the local node has missed a record
-// from its writer, other nodes may have missed it too, so the local node passes it on. A node that has just started
-// learns all records at second hand, and passes on only its own.
+// mergePeerRecords is like mergeRecords for the records that a peer has sent. If a new record arrives from a node other
+// than its writer, other nodes may have missed it too, so the local node forwards it. A node that has just started
+// learns all records that way, so it forwards only those that it wrote itself.
 func (c *Core) mergePeerRecords(from *node, list []Record) {
 	for _, r := range list {
 		wasMissed := r.Node != from.id.Identifier && c.self.modes.HasOperated

@@ -60,7 +60,8 @@ type ReplicaPlan struct {
 	Excluded []string `json:"excluded,omitempty"`
 	// Sick lists the nicks of the nodes that the replicas leave only if another node can take them.
 	Sick []string `json:"sick,omitempty"`
-	// ReplacesChildren is true if a node in Sick has not caught up while one of its replicas runs another version.
+	// ReplacesChildren is true if the running replicas must be replaced by Version. A node in Sick then counts as sick
+	// for as long as one of its replicas runs another version.
 	ReplacesChildren bool `json:"replaces_children,omitempty"`
 	// WaitsFor lists the rivals that must stop before a replica starts, and YieldsTo those for which a replica stops.
 	WaitsFor []Rival `json:"waits_for,omitempty"`

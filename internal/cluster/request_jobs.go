@@ -18,8 +18,8 @@ func isWorkingOn(app *application, procs []*proc) bool {
 	return app.stopJob != nil || app.startJob != nil && app.startJob.stopAfter || slices.ContainsFunc(procs, isPending)
 }
 
-// replyOrWait returns a pendingRequest that lasts as long as isWorkingOn is true if wait is true, and otherwise the
-// immediate result true.
+// replyOrWait returns the immediate result true if wait is false. Otherwise it returns a pendingRequest that ends when
+// isWorkingOn becomes false.
 func replyOrWait(wait bool, app *application, procs []*proc, result func() (any, error)) (*pendingRequest, any, error) {
 	if !wait {
 		return nil, true, nil
@@ -73,7 +73,7 @@ func newSingleTicket(p *proc, strategy rules.StartingStrategy, args string, caus
 	return t
 }
 
-// startProcesses issues tickets for those of the processes that are down, or that a user's earlier stop has yet to end.
+// startProcesses issues tickets for those of the processes that are down, or that are still being stopped for a user.
 func (c *Core) startProcesses(procs []*proc, strategy rules.StartingStrategy, args string, cause Cause) []*ticket {
 	var tickets []*ticket
 	for _, p := range matching(procs, func(p *proc) bool { return p.state.IsStopped() || c.isBeingStopped(p) }) {
@@ -89,7 +89,7 @@ func (c *Core) startProcesses(procs []*proc, strategy rules.StartingStrategy, ar
 }
 
 // withdrawStarts withdraws the local tickets of the processes that a user stops, and reports whether any node had one.
-// The records of a managed application have the same effect on all nodes.
+// For a managed application, the other nodes withdraw theirs when they receive the Record of the stop.
 func (c *Core) withdrawStarts(procs []*proc, cause Cause) (hadTicket bool) {
 	if !cause.isUser() {
 		return false
@@ -103,8 +103,8 @@ func (c *Core) withdrawStarts(procs []*proc, cause Cause) (hadTicket bool) {
 	return hadTicket
 }
 
-// explainRefusal returns Supvisors' text of a fault. If a step has kept one of the tickets from its host, the text
-// continues with that verdict, which Supvisors does not know.
+// explainRefusal returns text, which is Supvisors' wording of a fault. If a step has kept one of the tickets from its
+// host, it appends that verdict and its remedy.
 func explainRefusal(text string, tickets []*ticket) string {
 	for _, t := range tickets {
 		if remedy := t.verdict.Remedy(); remedy != "" {

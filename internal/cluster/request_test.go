@@ -420,8 +420,8 @@ func TestEnd(t *testing.T) {
 	}
 }
 
-// TestStartWhileStopping checks that a start is refused, as in Supvisors, while a process is stopping for another reason
-// than a user's request to the cluster.
+// TestStartWhileStopping checks that a start is refused, as in Supvisors, while a process is stopping for another
+// reason than a user's request to the cluster.
 func TestStartWhileStopping(t *testing.T) {
 	l := operation(t, shopRules, nil, "shop:db", "shop:web")
 	l.process("n2", "shop:db", process.Starting, process.Running, process.Stopping)

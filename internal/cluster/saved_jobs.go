@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Jobs are saved in the layout of release 0.5, so that a sequence also continues after a downgrade. A job is current if
-// it has begun. Its planned commands are keyed by their sequence number.
+// Jobs are saved in the format of release 0.5, so that a sequence also continues after a downgrade. A job is in Current
+// if it has begun, and otherwise in Planned. The keys of each Planned map are start_sequence or stop_sequence numbers.
 
 type savedSequencer struct {
 	Planned map[int][]savedJob `json:"planned"`
@@ -73,7 +73,8 @@ type savedRejection struct {
 	Shared bool   `json:"shared,omitempty"`
 }
 
-// savedRestart is a ticket that waits for a stop. Releases up to 0.5 leave out Process if the whole application restarts.
+// savedRestart is a ticket that waits for a stop. Releases up to 0.5 leave out Process if the whole application
+// restarts.
 type savedRestart struct {
 	Application string                 `json:"application"`
 	Process     string                 `json:"process,omitempty"`

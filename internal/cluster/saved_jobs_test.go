@@ -19,8 +19,8 @@ const coldStartRules = `<application name="shop"><start_sequence>1</start_sequen
 	<program name="web"><start_sequence>1</start_sequence></program>
 	</programs></application>`
 
-// interruptedSequences lists sequences that an upgrade in place interrupts. The directory testdata/saved holds the state
-// that release 0.5 saves after each begin.
+// interruptedSequences lists sequences that an upgrade in place interrupts. The directory testdata/saved holds the
+// state that release 0.5 saves after each begin.
 var interruptedSequences = map[string]struct {
 	begin  func(*testing.T) *lab
 	resume func(*lab)

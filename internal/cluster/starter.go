@@ -80,7 +80,7 @@ func (t *ticket) beginSequence() {
 	}
 }
 
-// followRun makes a ticket wait for the run that its process has already.
+// followRun makes a ticket wait for the copy of its process that is already up, instead of starting another.
 func (c *Core) followRun(t *ticket) {
 	t.node = t.proc.leadingCopy()
 	t.IsUnderWay = true
@@ -191,7 +191,7 @@ func (c *Core) withdrawTicket(t *ticket) (hasEnded bool) {
 	switch reason := t.verdict.Reason; {
 	case reason == plan.StoppedByUser:
 		c.stopOvertakenStart(t)
-		// A stop from before the ticket only leaves the process out.
+		// If the stop came before the ticket, the sequence skips the process and continues.
 		if t.standing == standingAdmitted {
 			c.haltSequenceAt(t)
 		}
@@ -227,8 +227,8 @@ func (c *Core) haltSequenceAt(t *ticket) {
 	}
 }
 
-// stopOvertakenStart stops a copy that the local node has started just when a user stopped the process through a node
-// that did not see the copy yet.
+// stopOvertakenStart handles a race between a start and a stop. It stops the copy that the local node has ordered if a
+// user has meanwhile stopped the process through a node that did not see that copy yet.
 func (c *Core) stopOvertakenStart(t *ticket) {
 	p := t.proc
 	if !t.isOrderedHere || !p.runsOn(t.node) || c.isBeingStopped(p) {

@@ -169,8 +169,8 @@ func (c *Core) canPlan(app *application) bool {
 	return !c.hasJob(app) && !c.isBeingRepaired(app) && !slices.ContainsFunc(c.runningNodes(), isWorking)
 }
 
-// isBeingRepaired reports whether a failure of the application awaits its strategy, or a node that may run its
-// processes is joining.
+// isBeingRepaired reports whether the local node is stopping the application, a failure of the application awaits its
+// strategy, or any node is joining.
 func (c *Core) isBeingRepaired(app *application) bool {
 	isJoining := func(n *node) bool { return n.state == InstanceChecking || n.state == InstanceChecked }
 	awaitsRepair := func(l loss) bool { return l.proc.app == app && l.proc.frozen == nil }

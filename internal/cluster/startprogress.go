@@ -11,7 +11,8 @@ import (
 
 // This file follows a ticket from its order until the process is ready, and applies the starting failure strategy.
 
-// updateStart advances a ticket after its process has changed on its node, and reports whether the start has failed.
+// updateStart advances a ticket after its process has changed on its node. It reports whether this attempt has ended
+// without success, even if the ticket stays for another attempt.
 func (c *Core) updateStart(t *ticket) (failed bool) {
 	t.followOwner()
 	p, info := t.proc, t.proc.infos[t.node]
@@ -66,8 +67,8 @@ func (c *Core) updateStart(t *ticket) (failed bool) {
 	return failed
 }
 
-// survivesStop keeps the ticket of a process that has stopped, if that stop is a part of a shutdown, a restart, an update
-// or a drain. It reports whether that is the case.
+// survivesStop keeps the ticket of a process that has stopped, if that stop is a part of a shutdown, a restart, an
+// update or a drain. It reports whether that is the case.
 func (c *Core) survivesStop(t *ticket, info *ProcessInfo) bool {
 	isReplaced := c.isUpdating(t.proc.app) && info.Origin != OriginCluster
 	isRestartedByPeer := c.hasPeerTicket(t.proc, func(other plan.Ticket) bool { return other.IsRepair })

@@ -200,8 +200,8 @@ func (c *Core) isStopWithdrawn(s *stop) bool {
 	return s.isFinal && !isOrdered && !c.isStoppedByUser(s.proc)
 }
 
-// awaitsOtherStops reports whether a job has to wait for an application with a higher stop_sequence. Only stops with the
-// same cause keep that order, and not while they wait for an update lock. A user's restart waits for no other stop.
+// awaitsOtherStops reports whether a job has to wait for an application with a higher stop_sequence. A job waits only
+// for stops that have the same kind of cause and do not wait for an update lock. A user's restart never waits.
 func (c *Core) awaitsOtherStops(j *stopJob) bool {
 	for _, other := range c.stopper.jobs {
 		if other.app.rules.StopSequence <= j.app.rules.StopSequence {

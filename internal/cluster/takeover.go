@@ -8,8 +8,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// A sequence of starts or stops survives the loss of its node. Each node publishes what it still owes. When it is lost,
-// all others keep that as losses, and publish it in turn until a Master has taken it over.
+// A sequence of starts or stops survives the loss of its node. Each node publishes the starts and stops that it has not
+// finished. When a node is lost, all other nodes record its unfinished work in Core.lost, and publish that work until a
+// Master has taken it over.
 
 // SharedTicket is a ticket as its node publishes it.
 type SharedTicket struct {
@@ -21,7 +22,7 @@ type SharedTicket struct {
 	LimitedTo     string `json:"limited_to,omitempty"`
 	IgnoresExit   bool   `json:"ignores_exit,omitempty"`
 	ObsoleteAfter uint64 `json:"obsolete_after,omitempty"`
-	// IsInherited is true if the node only keeps the ticket for the Master.
+	// IsInherited is true if the node does not carry out the ticket, and only keeps it until a Master takes it over.
 	IsInherited bool `json:"inherited,omitempty"`
 }
 
@@ -75,8 +76,8 @@ func (c *Core) publishTickets() (shared []SharedTicket) {
 	return shared
 }
 
-// pendingStartNames returns the value of Modes.PendingStarts. An application that the Master starts by itself appears as
-// its placeholder.
+// pendingStartNames returns the value of Modes.PendingStarts. An application that the Master starts by itself appears
+// as its placeholder.
 func (c *Core) pendingStartNames() (names []process.Namespec) {
 	for _, l := range c.lost {
 		if l.isPendingStart {
@@ -236,8 +237,9 @@ func (c *Core) abortJobs() {
 }
 
 // handOverJobs leaves the work of the local node to the next Master: the unrepaired failures, and the starts and stops
-// that no client has asked for, or all of them. Orders from earlier Steps remain in effect. Orders from the current Step
-// are discarded, because the next Master would send them a second time.
+// that no client has asked for. If isAll is true, it also hands over those of clients. Orders from earlier calls of
+// [Core.Step] remain in effect. Orders from the current call are discarded, because the next Master would send them a
+// second time.
 func (c *Core) handOverJobs(isAll bool) {
 	owed := Modes{PendingStarts: c.pendingStartNames(), Tickets: c.publishTickets(), PendingStops: c.pendingStopNames()}
 	for _, p := range c.failures.open {

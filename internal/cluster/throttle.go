@@ -16,8 +16,8 @@ const (
 	timePerOrder = time.Second
 )
 
-// acquireOrderSlot reports whether an order may be sent to its node now, and sets its deadline if so. Otherwise it marks
-// the order as queued.
+// acquireOrderSlot reports whether an order may be sent to its node now, and sets its deadline if so. Otherwise it
+// marks the order as queued.
 func (c *Core) acquireOrderSlot(d *delivery) bool {
 	d.isQueued = true
 	d.deadline = noDeadline

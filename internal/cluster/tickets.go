@@ -9,17 +9,19 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// ticket is the start of one process that the local node owes. Events issue tickets, and plan.Decide says when each
-// one is carried out; see starter.go. A process has at most one ticket on each node.
+// ticket is the start of one process for which the local node is responsible, wherever the process will run. Events
+// issue tickets, and plan.Decide says when each one is carried out; see starter.go. A process has at most one ticket on
+// each node.
 type ticket struct {
-	// Ticket holds what plan.Decide needs to know. The method publish fills in its field Node.
+	// Ticket holds what plan.Decide needs to know. Its field Node is set only in the copy that publish returns.
 	plan.Ticket
 	delivery
 	proc     *proc
 	cause    Cause
 	strategy rules.StartingStrategy
 	args     string
-	// limitedTo is the nick of the only node that the rules may choose, or "".
+	// limitedTo is the nick of the only node that the rules may choose, or "". Unlike OnlyOn, it does not override the
+	// rules.
 	limitedTo string
 	// ignoresExit is true if the start is complete at RUNNING, even for a wait_exit program.
 	ignoresExit bool
@@ -48,12 +50,12 @@ type standing int
 
 const (
 	standingNew      standing = 0 // The ticket has had no verdict.
-	standingDormant  standing = 1 // The ticket gives way to something else, and is no work in progress.
+	standingDormant  standing = 1 // The ticket waits for another change to end, and does not count as work.
 	standingAdmitted standing = 2 // The ticket waits for its turn, or is under way.
 )
 
-// isActive reports whether the ticket counts as work in progress. Most tickets for due processes end at their first
-// verdict, so they count only after it.
+// isActive reports whether the ticket counts as work in progress. Most tickets of the kinds Returned and Created end at
+// their first verdict, so those kinds count only after it.
 func (t *ticket) isActive() bool {
 	return t.standing == standingAdmitted || t.standing == standingNew && t.Kind > plan.Created
 }
@@ -63,7 +65,7 @@ func (t *ticket) isForClient() bool { return t.cause.Kind.isFromClient() || t.Ki
 
 func (w CauseKind) isFromClient() bool { return w == ByRequest || w == ByRollout }
 
-// isOrdered reports whether the ticket waits for the events of a start.
+// isOrdered reports whether the ticket is under way, and its order is not queued. It then waits for process events.
 func (t *ticket) isOrdered() bool { return t.IsUnderWay && !t.isQueued }
 
 // isAfter reports whether t comes later than other in the sequence of their application.
@@ -106,7 +108,7 @@ func (j *startJob) isActive() bool {
 	return j != nil && (j.stopAfter || slices.ContainsFunc(j.tickets, (*ticket).isActive))
 }
 
-// isCommitted reports whether the job has more than automatic tickets that still wait for their turn. A failure
+// isCommitted reports whether the job has work other than automatic tickets whose sequence has not begun. A failure
 // strategy or a drain waits for such a job. The receiver may be nil.
 func (j *startJob) isCommitted() bool {
 	isCommitted := func(t *ticket) bool { return t.isActive() && (t.HasBegun || !t.Kind.IsAutomatic()) }
@@ -224,17 +226,18 @@ func newTicket(p *proc, kind plan.Kind, cause Cause) *ticket {
 	}
 }
 
-// issue records that a start is wanted. If the process has a ticket already, the stronger of the two stays.
+// issue records that a start is wanted. If the process has a ticket already, only one of the two stays; see plan.Kind.
 func (c *Core) issue(t *ticket) {
 	p := t.proc
-	// An assignment is final, so it waits until the process is really wanted.
+	// The node that @ or # assigns is final, so the assignment waits until the process is really wanted.
 	needsAssignment := p.assigned == nil && (p.rules.Identifiers.At || p.rules.Identifiers.Hash)
 	if needsAssignment && (t.Kind > plan.Created || c.isDesired(p)) {
 		c.assignNumbered(p.app)
 	}
 	t.IsRepeat = p.isStep() && c.isDone(p) && (t.Kind.IsAutomatic() || t.Kind == plan.Step)
 	t.OverridesFreeze = p.frozen != nil && t.cause.Kind == ByRequest && !t.IsResumed
-	// A user's request has replaced the record of an earlier stop, but a roll-out and a needed step leave it.
+	// A user's request has already replaced the record of an earlier stop. A roll-out and a Step ticket leave that
+	// record in place, so they have to override it.
 	leavesRecord := t.Kind == plan.Step || t.cause.Kind == ByRequest && !t.cause.isUser()
 	t.OverridesStop = leavesRecord && c.isStoppedByUser(p)
 	t.noteChangeCount()
@@ -257,13 +260,15 @@ func (c *Core) issue(t *ticket) {
 	c.starter.add(t)
 }
 
-// noteChangeCount sets obsoleteAfter. A process that is up may still become RUNNING, STOPPING and STOPPED.
+// noteChangeCount sets obsoleteAfter. Each running copy can change three more times without a new start: to RUNNING,
+// STOPPING and STOPPED.
 func (t *ticket) noteChangeCount() {
 	t.obsoleteAfter = t.proc.changeCount() + 3*uint64(len(t.proc.running))
 }
 
-// issueAfterStop issues tickets for one application, which wait until the local node has finished stopping it. That
-// includes any of their processes that are STOPPING. Tickets that wait in this way belong to a restart, and so to a repair.
+// issueAfterStop issues tickets for one application, which wait until the local node has finished stopping it. They
+// also wait for those of their processes that are already STOPPING. Tickets that have to wait count as repairs, because
+// they are the second half of a restart.
 func (c *Core) issueAfterStop(tickets ...*ticket) {
 	for _, t := range tickets {
 		if t.proc.state == process.Stopping {

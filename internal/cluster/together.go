@@ -19,8 +19,8 @@ type home struct {
 	strategy rules.StartingStrategy
 }
 
-// placeTogether runs at the first start of a job. It chooses a home with room for the whole start sequence, and reserves
-// a node for each ticket of that sequence.
+// placeTogether runs at the first start of a job. It chooses a home with room for the whole start sequence, and
+// reserves a node for each ticket of that sequence.
 func (c *Core) placeTogether(first *ticket, obstacles []plan.Obstacle) {
 	j := first.proc.app.startJob
 	waiting := matching(j.tickets, func(t *ticket) bool { return t.HasBegun && !t.IsUnderWay })
@@ -44,8 +44,8 @@ func (c *Core) placeTogether(first *ticket, obstacles []plan.Obstacle) {
 	}
 }
 
-// findGivenNick returns the nick of a node that one of the tickets asks for, and to whose host the others must follow. It
-// returns "" if there is none.
+// findGivenNick returns the nick of the node that one of the tickets names, or on which an update has replaced its
+// process. The whole application must then start on that host. It returns "" if there is no such node.
 func (c *Core) findGivenNick(tickets []*ticket) string {
 	for _, t := range tickets {
 		if nick := cmp.Or(t.OnlyOn, t.limitedTo); nick != "" {

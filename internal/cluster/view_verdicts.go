@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// WithVerdicts returns a copy of the view that holds all verdicts. Otherwise each call of Verdict, and of MissingProcess
-// for a missing process, decides about the whole cluster.
+// WithVerdicts returns a copy of the view that caches all verdicts. Call it before a loop over processes: without the
+// cache, each call of Verdict, and of MissingProcess for a missing process, runs plan.Decide for the whole cluster.
 func (v *View) WithVerdicts() *View {
 	if v.verdicts != nil || v.Self == nil {
 		return v

@@ -10,7 +10,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Ordinary is a short scenario in which commands and reboots do not wait for an idle cluster. It checks four invariants:
+// Ordinary is a short scenario in which commands and reboots do not wait for an idle cluster. It checks four
+// invariants:
 //
 //   - The cluster starts no program while an earlier required step runs.
 //   - Nothing runs at rest if the last command was stop_application.

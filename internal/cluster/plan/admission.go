@@ -72,7 +72,7 @@ func (s *scope) findObjection(e *entry) Reason {
 	return None
 }
 
-// findWhyNotMissing returns why a process that should run is not simply down and ready to start, or None.
+// findWhyNotMissing returns why a ticket with the force startsMissing leaves a desired process alone, or None.
 func (s *scope) findWhyNotMissing(e *entry) Reason {
 	switch {
 	case e.isUp() || e.Phase == PhaseRestarting:
@@ -93,8 +93,9 @@ func (s *scope) findWhyNotMissing(e *entry) Reason {
 	return None
 }
 
-// obeysStrategy reports whether a ticket leaves an application down that a failure strategy has stopped. An update is a
-// user's attempt to cure the failure. An election retries an application in which nothing has failed or was lost.
+// obeysStrategy reports whether a ticket must not start an application that a failure strategy has stopped. A Created
+// ticket may start it, because an update is a user's attempt to fix the failure. A Sequence ticket may start it only if
+// none of its processes has failed or was lost.
 func (s *scope) obeysStrategy(t *Ticket) bool {
 	hasFailure := func(p *Process) bool { return p.Phase == PhaseLost || p.Phase == PhaseFailed && p.Sequence > 0 }
 	return t.Kind == Returned || t.Kind == Sequence && slices.ContainsFunc(s.app.Processes, hasFailure)

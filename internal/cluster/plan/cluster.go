@@ -44,8 +44,8 @@ type Application struct {
 	Processes []*Process
 	// Tickets has at most one element for each process.
 	Tickets []Ticket
-	// Tried lists the processes that the present tickets have already waited for, or have caused to run. A ticket
-	// does neither a second time.
+	// Tried lists the processes that the present tickets have already waited for, or have caused to run. The tickets
+	// neither wait for these processes nor run them again, which prevents loops.
 	Tried []process.Namespec
 
 	// IsStopping is true while any node stops processes of the application.
@@ -56,7 +56,8 @@ type Application struct {
 	AwaitsStrategy bool
 	// IsUpdating is true while a node replaces processes of the application.
 	IsUpdating bool
-	// IsRollingOut is true while a roll-out, or the job of a node that publishes no tickets, decides what runs.
+	// IsRollingOut is true while a roll-out decides what runs. It is also true while a node with release 0.5 or older
+	// is starting the application, because such a node publishes no tickets.
 	IsRollingOut bool
 }
 
@@ -69,7 +70,8 @@ type Process struct {
 	// Sequence is the start_sequence of the process. It is 0 for a process outside the sequence.
 	Sequence int
 	IsStep   bool
-	// HoldsUp is true if the later processes must not start without this one.
+	// HoldsUp is true if the later processes must not start without this one: it is required, and its
+	// starting_failure_strategy is not CONTINUE. The comments in this package call such a process required.
 	HoldsUp bool
 	// StopsAllOnFailedStart and StopsAllOnFailure stand for the strategies STOP and STOP_APPLICATION.
 	StopsAllOnFailedStart, StopsAllOnFailure bool
@@ -139,7 +141,7 @@ const (
 
 func (p *Process) isUp() bool { return p.Phase == PhaseStarting || p.Phase == PhaseRunning }
 
-// isOnItsWay reports whether a process is up, and has not yet reached the point at which its sequence continues.
+// isOnItsWay reports whether a process is up but not ready: it is starting, or it is a step that has not exited.
 func (p *Process) isOnItsWay() bool {
 	return p.Phase == PhaseStarting || p.Phase == PhaseRunning && p.IsStep
 }

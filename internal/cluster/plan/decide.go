@@ -18,7 +18,7 @@ func Decide(c *Cluster) []Verdict {
 	}
 	var verdicts []Verdict
 	for _, level := range groupByPosition(apps, func(a *Application) int { return Position(a.Sequence) }) {
-		// Applications with the same start_sequence do not see each other.
+		// Applications with the same start_sequence do not wait for each other.
 		next := d.earlier
 		for _, app := range level {
 			s := d.decideApplication(app)
@@ -88,7 +88,8 @@ type entry struct {
 	verdict  Verdict
 }
 
-// isLive reports whether the entry has a ticket that others have to reckon with.
+// isLive reports whether the entry has a ticket that is neither withdrawn nor dormant. Other tickets wait only for live
+// ones.
 func (e *entry) isLive() bool {
 	return e.ticket != nil && e.verdict.Act != Withdraw && !e.verdict.IsDormant
 }

@@ -14,8 +14,16 @@
 //  5. Does an earlier process of the application come first? See sequence.go.
 //  6. Which hosts lack a step? See hosts.go.
 //
-// A step is a wait_exit program in a start sequence. It is tied to a host if only one node may run it, or if its
-// application stays on one host.
-//
 // The package does not choose among the nodes that may take a process, and keeps no state.
+//
+// # Terms
+//
+//   - A step is a wait_exit program in a start sequence, such as a mount or a migration.
+//   - An application stays together if its distribution is SINGLE_INSTANCE or SINGLE_NODE.
+//   - A step is pinned if only one node may run it. It is tied to a host if it is pinned, or if its application stays
+//     together. The success of a tied step lapses when its node restarts.
+//   - A cold start is the automatic start of all applications after the whole cluster was down.
+//   - A repair restores a process that was running, as in a failover, a drain or a restart.
+//   - "Earlier" and "later" refer to the start order, which start_sequence defines.
+//   - A ticket is under way once a node has been ordered to start its process, or was found to run it.
 package plan

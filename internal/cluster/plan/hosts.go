@@ -3,8 +3,8 @@ package plan
 import "slices"
 
 // A step that is tied to a host, such as a mount, counts only on that host, and only until its node restarts. It then
-// lapses. Before a later program starts there, an application with a start_sequence runs the step again. Any other
-// application may have a step that is not safe to repeat, such as the restore of a backup, so its programs stay off
+// lapses. Before a later program starts there, an application with a start_sequence runs the step again. An application
+// without one may have a step that is not safe to repeat, such as the restore of a backup, so its programs stay off
 // that host.
 
 func (s *scope) isTied(step *Process) bool { return step.isPinnedStep() || s.app.staysTogether() }
@@ -119,8 +119,8 @@ func hasSucceededOn(step *Process, n *Node) bool {
 	return slices.Contains(step.SucceededOn, n.ID) || slices.Contains(n.ReplacedSteps, step.Name)
 }
 
-// listTiedSteps returns the tied steps that concern a ticket: those of the earlier applications, and the earlier ones of
-// its own. If a whole application moves, the steps after the ticket's process concern it too.
+// listTiedSteps returns the tied steps that concern a ticket: those of the earlier applications, and the earlier ones
+// of its own. If a whole application moves, the steps after the ticket's process concern it too.
 func (s *scope) listTiedSteps(e *entry) []*entry {
 	if !s.app.IsManaged {
 		return nil
@@ -154,7 +154,8 @@ func (s *scope) listStepsForLaterApplications() (steps []*entry) {
 	return steps
 }
 
-// checkHost returns what keeps a ticket from a node, and the steps that have to run there. The strongest reason wins.
+// checkHost returns what keeps a ticket from a node, and the steps that have to run there. A reason that bars the node
+// takes precedence over NeedsStep, and NeedsStep over AwaitsHost.
 func (s *scope) checkHost(e *entry, n *Node, steps []*entry) (obstacle Obstacle, runs []StepRun) {
 	for _, step := range steps {
 		runner := s.findRunner(step.Process, n)
@@ -212,7 +213,7 @@ func (s *scope) judgeOwnStep(e, step *entry, runner *Node) Reason {
 	// A user may start single programs out of order, and a program outside the sequence follows no step.
 	isOutOfOrder := e.ticket.Kind.IsRequest() && e.ticket.Kind != Rollout || e.Sequence <= 0
 	switch {
-	case step.Sequence >= e.position:
+	case step.Sequence >= e.position: // The whole application moves, so its later steps run on the new host too.
 		if mayRun && !step.isLive() {
 			return NeedsStep
 		}
@@ -235,8 +236,8 @@ func (s *scope) judgeOwnStep(e, step *entry, runner *Node) Reason {
 	return StepLapsed
 }
 
-// judgeEarlierStep is like judgeOwnStep for a pinned step of an earlier application. Its failure bars no host, because a
-// failure halts only its own application.
+// judgeEarlierStep is like judgeOwnStep for a pinned step of an earlier application. Its failure bars no host, because
+// a failure halts only its own application.
 func (s *scope) judgeEarlierStep(e, step *entry) Reason {
 	wasTried := slices.Contains(s.app.Tried, step.Name)
 	if !step.isLive() {
@@ -245,7 +246,8 @@ func (s *scope) judgeEarlierStep(e, step *entry) Reason {
 		}
 		return None
 	}
-	// A step that a user has started prepares nothing. The first run of a cold start does, but no user waits for it.
+	// The ticket waits for a repeated step. It also waits for the first run of the step in a cold start, unless the
+	// ticket is a request. It does not wait for a step that a user has started.
 	if step.ticket.IsRepeat || step.ticket.IsCold() && !e.ticket.Kind.IsRequest() {
 		return awaitOrPromote(step, wasTried)
 	}
@@ -271,6 +273,7 @@ func (s *scope) mayRepeatSteps(e *entry, n *Node) bool {
 	return s.app.staysTogether() && e.traits.moves && changesHost
 }
 
+// hasRunOnHost reports whether p has run on any node of the host of n since that node started.
 func (s *scope) hasRunOnHost(p *Process, n *Node) bool {
 	return slices.ContainsFunc(p.RanOn, func(id string) bool { return s.nodes[id] != nil && s.nodes[id].Host == n.Host })
 }

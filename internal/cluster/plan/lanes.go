@@ -14,7 +14,7 @@ const (
 	// repairLane waits for the repairs of the earlier applications, but not while those wait for a step, a lease or
 	// a dependency.
 	repairLane
-	// promptLane waits like a repair, but is none.
+	// promptLane waits like repairLane, but the repairs of later applications do not wait for it.
 	promptLane
 	// updateLane waits like a repair, and in the same way for the updates of the earlier applications.
 	updateLane
@@ -24,7 +24,8 @@ const (
 
 // earlierApplications summarizes the applications that come before a position in the start order.
 type earlierApplications struct {
-	// start, repair and update each hold the first process that others in the lane of that name wait for, or nil.
+	// start, repair and update hold the first process with a live ticket, with a repair that makes progress, and with
+	// an update that makes progress. Each may be nil.
 	start, repair, update *Process
 	awaitsStrategy        bool
 	// steps lists the pinned steps, which prepare their hosts for the later applications too.
@@ -51,7 +52,8 @@ func (a *earlierApplications) add(s *scope) {
 	}
 }
 
-// makesProgress reports whether a live ticket is about to end within the time limits of its program.
+// makesProgress reports whether a live ticket will end within the time limits of its program. A step, or a wait for an
+// update lock, a lease or a dependency, can last indefinitely.
 func (s *scope) makesProgress(e *entry) bool {
 	switch {
 	case e.verdict.Reason == AwaitsStop:
@@ -70,7 +72,7 @@ func (s *scope) checkOtherApplications(e *entry) Verdict {
 	var blocker *Process
 	switch e.traits.lane {
 	case coldLane:
-		// The restart of the earlier application needs its capacity back.
+		// A strategy may be about to restart an earlier application, whose capacity this start must not take.
 		if s.earlier.awaitsStrategy {
 			return waitFor(AwaitsStrategy, nil)
 		}

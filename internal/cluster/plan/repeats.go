@@ -3,15 +3,17 @@ package plan
 import "slices"
 
 // An application with a start_sequence runs its steps at every cold start, so they are safe to repeat. If the loss of a
-// node has left nothing of such an application running, it starts as at a cold start: a step that may run on several
-// nodes can be a migration, but also a mount that the new host lacks. hosts.go covers the steps that are tied to a host.
+// node has left nothing of such an application running, the application repeats its steps as at a cold start. That
+// includes the steps that may run on several nodes, because such a step can be a mount that the new host lacks.
+// hosts.go covers the steps that are tied to a host.
 
 // findRepeats returns the steps that have to run again before the application starts from nothing.
 func (s *scope) findRepeats() (repeats []StepRun) {
 	if s.app.Sequence <= 0 || !slices.ContainsFunc(s.steps, s.isRepeatable) || s.isUp {
 		return nil
 	}
-	// No step runs for a program that cannot start. reach is the position of the last program that can.
+	// No step runs for a program that cannot start. reach is the position of the last program that can. If no other
+	// program follows that one, isLastService is true, and the steps after it are repeated too.
 	reach, isLastService := 0, false
 	for i := range s.entries {
 		e := &s.entries[i]
@@ -57,7 +59,8 @@ func (s *scope) isLeftByNode(e *entry) bool {
 	case e.Phase == PhaseEvicted:
 		return e.ticket.Kind == Drain || e.IsGivenUp
 	case e.Phase == PhaseUnstarted:
-		// A Master that has restarted knows of no run. But neither is there one if the first start has found no node.
+		// No run is known if the Master has restarted, which counts as a loss. No run is known either if the first
+		// start of the application has found no node, which does not count.
 		hasNeverHadNode := func(p *Process) bool { return p.Phase == PhaseUnstarted && p.IsGivenUp }
 		return !slices.ContainsFunc(s.app.Processes, hasNeverHadNode)
 	}
@@ -77,7 +80,8 @@ func (s *scope) checkRepeats(e *entry) Verdict {
 		}
 		return Verdict{Act: Wait, Reason: NeedsStep, Blocker: s.repeats[0].Step, Steps: s.repeats}
 	}
-	// The process would get its lease as soon as the majority returns, and would then run without its steps.
+	// Without a majority, the steps are not repeated. If the process started now, it would get its lease as soon as the
+	// majority returns, and would then run without them.
 	lacksLease := e.NeedsLease && !s.HasMajority
 	if lacksLease && s.app.Sequence > 0 && !s.isUp && s.isLeftByNode(e) && len(s.listRepeatsBefore(e.position)) > 0 {
 		return withdraw(NoMajority)

@@ -8,18 +8,19 @@ import (
 )
 
 // predecessors summarizes the processes of an application that come before a position. Each field holds the first
-// process of its sort, or nil.
+// process that fits its description, or nil.
 type predecessors struct {
 	// These processes have live tickets.
 	ticket *Process
-	// promptTicket leaves out the tickets that wait for another application.
+	// promptTicket is like ticket, but leaves out the tickets that wait for another application, unless they are
+	// repairs.
 	promptTicket *Process
 	// preparation is a pinned step that runs again. It concerns only its own host, so ticket leaves it out.
 	preparation *Process
 	// unsequenced holds the processes without a start_sequence that requests start first, by the kind of ticket.
 	unsequenced map[Kind]*Process
 
-	// These processes are on their way without a ticket.
+	// These processes are up but not ready, and have no live ticket. requiredStep considers only required steps.
 	onItsWay, requiredStep *Process
 
 	// These processes are required, are down, and have no live ticket.
@@ -102,7 +103,7 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 // checkOrder makes a ticket wait for the earlier processes of its application.
 func (b *predecessors) checkOrder(e *entry) Verdict {
 	blocker := b.ticket
-	// A repair must not wait for another application by way of its own.
+	// A repair must not wait for an earlier ticket that in turn waits for another application.
 	if e.traits.lane == repairLane || e.ticket.Kind == Single {
 		blocker = b.promptTicket
 	}

@@ -7,20 +7,21 @@ import "github.com/supvisors/supvisors/internal/process"
 type Ticket struct {
 	Process process.Namespec `json:"process"`
 	Kind    Kind             `json:"kind"`
-	// Owner is the node that holds the ticket. The receiver of a ticket fills it in.
+	// Owner is the ID of the node that holds the ticket. The receiver of a ticket fills it in.
 	Owner string `json:"-"`
 	// Serial orders the starts of whole applications that users have requested from one node.
 	Serial int `json:"serial,omitempty"`
 	// OnlyOn is the nick of the only node on which the process may start, whatever the rules allow, or "".
 	OnlyOn string `json:"only_on,omitempty"`
-	// Node is the node that the owner has chosen, or "".
+	// Node is the ID of the node that the owner has chosen for the start, or "".
 	Node string `json:"node,omitempty"`
 
 	// IsRepair is true if the process was running before, as in a restart. Some kinds are always repairs.
 	IsRepair bool `json:"repair,omitempty"`
 	// IsRepeat is true if the process is a step that had succeeded, and no user has asked to run it again.
 	IsRepeat bool `json:"repeat,omitempty"`
-	// IsResumed is true if the ticket continues a sequence whose earlier part its owner has not seen.
+	// IsResumed is true if the ticket continues a sequence that was begun elsewhere: by a lost node, by a former Master
+	// or by an earlier request.
 	IsResumed bool `json:"resumed,omitempty"`
 	// OverridesStop and OverridesFreeze are true if the ticket applies in spite of an earlier stop or freeze.
 	OverridesStop   bool `json:"overrides_stop,omitempty"`
@@ -38,8 +39,8 @@ type Ticket struct {
 	IsUnderWay bool `json:"under_way,omitempty"`
 }
 
-// Kind says which event has issued a ticket. Of two tickets for one process, that with the higher Kind is kept. The
-// numbers are part of the protocol between nodes.
+// Kind says which event has issued a ticket. If a node gets a second ticket for a process, it keeps the one with the
+// higher Kind, except that a new request always wins. The numbers are part of the protocol between nodes.
 type Kind int
 
 // The kinds of tickets that the cluster issues by itself.
@@ -64,7 +65,7 @@ const (
 	Rerun    Kind = 150 // A user repeats the automatic start of the applications.
 )
 
-// A force says how much a ticket overrides. Each level includes those before it.
+// A force says which processes a ticket starts in spite of their last run. Each level includes those before it.
 type force int
 
 const (
@@ -78,7 +79,8 @@ const (
 	startsAll
 )
 
-// A patience says for which earlier processes of its application a ticket waits, apart from those with tickets.
+// A patience says whether a ticket waits for earlier processes of its application that were started without a ticket,
+// for example by autostart. It does not affect the wait for earlier tickets.
 type patience int
 
 const (
@@ -94,7 +96,7 @@ const (
 	neverHalts      halt = iota
 	haltsAtSteps         // Steps that have not succeeded end the ticket.
 	haltsAtFailures      // Processes that have failed end the ticket.
-	haltsAtMissing       // Processes that should run end the ticket, and so do steps that a user has interrupted.
+	haltsAtMissing       // Processes that should run end the ticket, and so do steps that a user has stopped.
 )
 
 // traits describes one Kind.
@@ -107,7 +109,7 @@ type traits struct {
 	restores bool
 	// moves is true if the ticket may take an application without a start_sequence to another host.
 	moves bool
-	// runsSteps is true if a user has asked for the steps of the application too.
+	// runsSteps is true if the ticket may repeat tied steps even in an application without a start_sequence.
 	runsSteps bool
 }
 
@@ -149,17 +151,18 @@ func (t *Ticket) traits() traits {
 	return result
 }
 
-// IsRequest reports whether a client has asked for tickets of this kind.
+// IsRequest reports whether requests issue tickets of this kind. That includes Whole, even for RESTART_APPLICATION.
 func (k Kind) IsRequest() bool { return k >= Rollout }
 
-// IsAutomatic reports whether tickets of this kind only compare the desired state with the actual one. They give way to
-// everything else that is changing their application.
+// IsAutomatic reports whether the kind is Returned, Created or Sequence. Such tickets only restore the desired state,
+// so they wait for everything else that is changing their application. A failover is not automatic in this sense.
 func (k Kind) IsAutomatic() bool { return k <= Sequence }
 
-// IsCold reports whether the ticket follows the start order of the applications.
+// IsCold reports whether the ticket waits for all starts of the earlier applications, as in a cold start.
 func (t *Ticket) IsCold() bool { return t.traits().lane == coldLane }
 
-// BeginsWith reports whether two tickets of one application belong to the same sequence.
+// BeginsWith reports whether two tickets of one application belong to the same sequence, so that HasBegun is set for
+// both at once.
 func (t *Ticket) BeginsWith(other *Ticket) bool { return t.traits().lane == other.traits().lane }
 
 // Position returns the place of the ticket within its application, given the start_sequence of its process. As in
@@ -171,8 +174,8 @@ func (t *Ticket) Position(sequence int) int {
 	return Position(sequence)
 }
 
-// YieldsTo reports whether a ticket waits for the end of another node's ticket for the same process. Two requests do not
-// wait for each other, because the later one finds the process started.
+// YieldsTo reports whether a ticket waits for the end of another node's ticket for the same process. Two requests do
+// not wait for each other, because the later one finds the process started.
 func (t *Ticket) YieldsTo(other *Ticket) bool {
 	switch {
 	case t.IsUnderWay:

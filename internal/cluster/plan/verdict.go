@@ -15,8 +15,8 @@ type Verdict struct {
 	// waits for such a ticket, and it does not count as work in progress.
 	IsDormant bool
 
-	// IsUnwatched is true if the ticket waits for a Blocker that is starting without a ticket. The owner then issues
-	// one, so that the wait gets a deadline.
+	// IsUnwatched is true if the ticket waits for a Blocker that is starting without a ticket. The owner then issues a
+	// ticket for the Blocker, so that the wait gets a deadline.
 	IsUnwatched bool
 	// Steps lists the steps that need a ticket, for the reason NeedsStep.
 	Steps []StepRun
@@ -33,7 +33,7 @@ const (
 	Keep Act = iota
 	// Start starts the process. If the process has no ticket, the Master issues one.
 	Start
-	// Follow waits for the run that the process has already, in place of a new one.
+	// Follow sends no order, because the process is already up. The ticket waits for that run to become ready.
 	Follow
 	// Wait keeps the ticket for later.
 	Wait
@@ -64,9 +64,9 @@ const (
 	NoMajority        // The process needs a lease, which this side of a network partition cannot grant.
 	Halted            // The required earlier process Blocker is not ready.
 	StepFailed        // The required step Blocker has not succeeded on the host of Node.
-	StepLapsed        // The same, but the step is not repeated because the application has no start_sequence.
+	StepLapsed        // The success of Blocker on Node has lapsed, and its application has no start_sequence.
 
-	// These reasons end by themselves.
+	// These reasons are temporary, and need no action from a user.
 
 	AwaitsElection    // The nodes have to agree on a Master.
 	AwaitsAgreement   // The nodes have to agree on which of them are lost.
@@ -171,5 +171,5 @@ func waitFor(reason Reason, blocker *Process) Verdict {
 	return Verdict{Act: Wait, Reason: reason, Blocker: blocker}
 }
 
-// objects reports whether a check has given a verdict. The zero Verdict lets the ticket pass.
+// objects reports whether a check has raised an objection. The zero Verdict lets the ticket pass.
 func (v *Verdict) objects() bool { return v.Reason != None }

@@ -9,11 +9,11 @@ import (
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
-// waitInterval is the shortest pause between two looks of a waitTimer.
+// waitInterval is the shortest pause between two checks of a waitTimer.
 const waitInterval = 5 * time.Second
 
-// A waitTimer knows since when the starts of the cluster have been waiting, even if no client reads the list of
-// problems. The first doctor command thus lists a long wait. The timer reads only the local view, and sends nothing.
+// A waitTimer records when each start began to wait, even if no client reads the list of problems. Even the first
+// doctor command can therefore list a long wait. The timer reads only the local view, and sends nothing.
 type waitTimer struct{ seen sightings }
 
 // listPending returns the result of [doctor.PendingRepairs], with the time at which each problem was first seen.
@@ -23,14 +23,14 @@ func (t *waitTimer) listPending(v *cluster.View, now time.Time) []doctor.Problem
 	return found
 }
 
-// follow looks at the views in which a node owes a start, until ctx ends. The channel must hold only the latest view.
+// follow checks the views in which any node has a ticket, until ctx ends. The channel must hold only the latest view.
 func (t *waitTimer) follow(ctx context.Context, views <-chan *cluster.View) {
 	hadTickets := false
 	for {
 		select {
 		case v := <-views:
 			hasTickets := doctor.HasTickets(v)
-			// The look after the last ticket forgets the waits that have ended.
+			// One more check after the last ticket forgets the waits that have ended.
 			if hasTickets || hadTickets {
 				t.listPending(v, time.Now())
 			}
