@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/legacy"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // handleOrderFailed ends the start or stop whose order was rejected, unless the process is already starting or
@@ -131,11 +132,27 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 func (c *Core) expectRestart(o Order) {
 	n, p := c.byID[o.From], c.find(o.Namespec)
 	switch {
+	case n != nil && n.state == InstanceRunning && n.modes.isRestarting(o.Namespec):
 	case !c.isMaster():
 		c.recordPendingStart(o.Namespec)
 	case n != nil && n.state == InstanceRunning && p != nil && p.runsOn(c.self):
 		n.modes.PendingStarts = appendNew(slices.Clip(n.modes.PendingStarts), o.Namespec)
 	}
+}
+
+// dropExpectedRestarts forgets the restarts that a node has now published. Its tickets say whether they are still owed.
+func (c *Core) dropExpectedRestarts(n *node) {
+	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {
+		isOnlyExpected := l.isPendingStart && l.ticket == nil && !l.hasFailed && !l.isPendingStop
+		return isOnlyExpected && n.state == InstanceRunning && n.modes.isRestarting(l.proc.ns)
+	})
+}
+
+// isRestarting reports whether the node holds a ticket that starts the process after a stop.
+func (m *Modes) isRestarting(ns process.Namespec) bool {
+	return slices.ContainsFunc(m.Tickets, func(t SharedTicket) bool {
+		return t.Start.Process == ns && t.Start.AwaitsStop && !t.IsInherited
+	})
 }
 
 // isLate reports whether an order has expired. Without a tick from the sender, the age of the order is unknown.

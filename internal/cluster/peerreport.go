@@ -226,6 +226,7 @@ func (c *Core) handleModesChange(n *node, topologyChanged bool) {
 		c.noteTopologyChange()
 	}
 	c.mergeLeft(n.modes)
+	c.dropExpectedRestarts(n)
 	if n.modes.Instances[c.cfg.Self] == InstanceIsolated && (n.state == InstanceChecked || n.state == InstanceRunning) {
 		c.log(Warn, "instance %s has isolated this one", n)
 		n.lossReason = reasonFenced
