@@ -89,6 +89,7 @@ type Dashboard struct {
 	past      *history
 	view      *cluster.View // the latest View that was applied
 	published *cluster.View // the View that stream clients last received
+	notes     noteCache
 	stream    *stream
 	jobs      *jobs
 	stats     *gauges
@@ -288,7 +289,8 @@ func (d *Dashboard) publishChange() {
 }
 
 func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) {
-	s := renderer{view: v, past: d.past}
+	notesBefore := d.notes.get(before)
+	s := renderer{view: v, past: d.past, notes: d.notes.get(v)}
 	c.Now = now()
 	isNewStandaloneView := !d.fixed.Clustered && before != v
 	if is := d.cluster(v); !reflect.DeepEqual(d.cluster(before), is) || isNewStandaloneView {
@@ -311,9 +313,16 @@ func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) 
 			c.Gone = append(c.Gone, was.Name)
 		}
 	}
+	// A verdict also depends on other applications and on the nodes, so it may change in an unchanged application.
+	isChanged := s.notes.findChangedApplications(notesBefore)
 	for _, is := range cluster.DiffSorted(known, v.Applications, byName) {
 		if is != nil {
-			c.Applications = append(c.Applications, s.application(is))
+			isChanged[is.Name] = true
+		}
+	}
+	for _, app := range v.Applications {
+		if isChanged[app.Name] {
+			c.Applications = append(c.Applications, s.application(app))
 		}
 	}
 	return c, c.Cluster != nil || len(c.Nodes)+len(c.Applications)+len(c.Gone) > 0
@@ -329,7 +338,7 @@ func (d *Dashboard) state(clustered string) string {
 
 // snapshot returns the complete state. The caller holds d.mu, and has published the pending changes.
 func (d *Dashboard) snapshot() *Snapshot {
-	s := renderer{view: d.view, past: d.past}
+	s := renderer{view: d.view, past: d.past, notes: d.notes.get(d.view)}
 	all := &Snapshot{
 		Now:          now(),
 		Cluster:      *d.cluster(d.view),

@@ -40,6 +40,9 @@ type Cluster struct {
 	State  string `json:"state"`
 	Master string `json:"master"` // empty if there is no Master
 	Term   uint64 `json:"term"`
+	// EffectiveState is the state that decides which requests the cluster accepts. It stays OPERATION during the
+	// election and the distribution that follow the return of a node. It is empty for a standalone supervisor.
+	EffectiveState string `json:"effective_state"`
 	// NoMajority explains why processes with a QUORUM rule cannot run on this node. It is empty if there is a
 	// majority or no such rule.
 	NoMajority   string `json:"no_majority"`
@@ -131,6 +134,7 @@ type Process struct {
 	OnCrash   string `json:"running_failure_strategy"`
 	At        []Copy `json:"at"`        // one entry per node that has the process configured
 	Awaited   bool   `json:"awaited"`   // set if the process should be RUNNING and is not
+	Pending   bool   `json:"pending"`   // set if the process is down, and a stop would withdraw its start
 	Exclusive bool   `json:"exclusive"` // set if the process needs a lease to run
 }
 

@@ -17,6 +17,8 @@ import (
 type renderer struct {
 	view *cluster.View
 	past *history
+	// notes is nil if the documents need no verdicts.
+	notes startNotes
 }
 
 func (s renderer) cluster(fixed Cluster) *Cluster {
@@ -24,6 +26,7 @@ func (s renderer) cluster(fixed Cluster) *Cluster {
 	c.Self = s.view.Self.Identifier
 	if c.Clustered {
 		c.State = s.view.Self.Modes.State.String()
+		c.EffectiveState = s.view.EffectiveState().String()
 		c.Master = s.view.Self.Modes.Master
 		c.Term = s.view.Self.Modes.Term
 	}
@@ -127,7 +130,9 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 	if last != nil {
 		show.Where = last.Identifier
 	}
-	show.Why = s.failureReason(p, last)
+	note := s.notes[p.Namespec]
+	show.Why = strings.Trim(s.failureReason(p, last)+"; "+note.text, "; ")
+	show.Pending = note.isPending
 	for i, at := range p.Infos {
 		info := at.Info
 		show.Program = info.Program

@@ -80,13 +80,10 @@ func (t *historyUpdate) markChanged(s *Sequence) {
 }
 
 // closeSequences ends the sequences of applications that are neither starting nor stopping. An application also
-// looks idle between two stages of its sequence, so nothing is closed while any node is busy.
+// looks idle between two stages of its sequence, so nothing is closed while a node has a job for it.
 func (t *historyUpdate) closeSequences() {
-	if len(t.open) == 0 || t.isClusterBusy() {
-		return
-	}
 	for _, name := range slices.Sorted(maps.Keys(t.open)) {
-		if sequenceKinds[withoutJobs(t.view.Application(name)).State] == "" {
+		if sequenceKinds[withoutJobs(t.view.Application(name)).State] == "" && !t.hasJob(name) {
 			t.closeSequence(t.open[name])
 		}
 	}
@@ -112,10 +109,12 @@ func (t *historyUpdate) closeSequence(s *openSequence) {
 	t.markChanged(s.Sequence)
 }
 
-// isClusterBusy reports whether any node has starts or stops in progress.
-func (t *historyUpdate) isClusterBusy() bool {
+// hasJob reports whether any node is starting or stopping an application. A node of an earlier release may not name its
+// applications, and any of its jobs then counts.
+func (t *historyUpdate) hasJob(application string) bool {
 	return slices.ContainsFunc(t.view.Instances, func(n *cluster.InstanceView) bool {
-		return n.State == cluster.InstanceRunning && (n.Modes.Starting || n.Modes.Stopping)
+		hasUnnamedJob := len(n.Modes.Jobs) == 0 && (n.Modes.Starting || n.Modes.Stopping)
+		return n.State == cluster.InstanceRunning && (hasUnnamedJob || slices.Contains(n.Modes.Jobs, application))
 	})
 }
 

@@ -246,7 +246,7 @@ export const mayOperateApp = (/** @type {string} */ name) => !readOnly && !isAno
 
 // startBlocker returns the reason why the cluster cannot start processes at the moment, or "" if it can.
 export function startBlocker() {
-  const { clustered, state: s } = state.cluster;
+  const { clustered, effective_state: s } = state.cluster;
   if (!clustered || s === 'OPERATION') return '';
   return s === 'CONCILIATION' ? 'There are conflicts to resolve first' : `Supvisors is in ${s}`;
 }
@@ -270,7 +270,7 @@ export function disabledReason(action, p, id = '') {
       return id || p.replica ? '' : startBlocker();
     case 'stop': case 'restart':
       if (s === 'STOPPING') return 'It is being stopped already';
-      return isUp(s) ? '' : `It is not up: ${s}`;
+      return isUp(s) || (action === 'stop' && p.pending) ? '' : `It is not up: ${s}`;
     case 'signal':
       return s === 'RUNNING' || s === 'STARTING' || s === 'STOPPING' ? '' : `It is not up: ${s}`;
     case 'clear':
@@ -296,6 +296,7 @@ export function appDisabledReason(action, a) {
   if (action === 'start_application') {
     return startedWithApp(a).every((p) => isUp(p.state)) ? 'Its start sequence is already complete' : startBlocker();
   }
+  if (action === 'stop_application' && a.processes.some((p) => p.pending)) return '';
   if (!a.processes.some((p) => isUp(p.state))) return 'No process is running';
   return action === 'stop_application' ? '' : startBlocker();
 }
