@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/rpc"
@@ -22,6 +23,7 @@ func (o *operations) locateMethod() rpc.Method {
 		Fn: func(context.Context, rpc.Args) (any, error) {
 			locations := []ops.ProcessLocation{}
 			view := o.view()
+			verdicts := doctor.ListVerdicts(view)
 			for _, app := range view.Applications {
 				if !app.Rules.Managed {
 					continue
@@ -32,6 +34,8 @@ func (o *operations) locateMethod() rpc.Method {
 					if !p.IsReplica { // ops.replicas has their locations.
 						location := o.locateProcess(view, p)
 						location.IsSequenced = isSequenced
+						location.IsPending = doctor.IsStartPending(verdicts[p.Namespec])
+						location.Refusal = doctor.DescribeRefusal(verdicts[p.Namespec])
 						locations = append(locations, location)
 					}
 				}

@@ -34,6 +34,8 @@ type operation struct {
 	denied []string
 	// restarted has the results of both halves of a restart if the cluster has carried it out as a whole, or is nil.
 	restarted []ops.Event
+	// withdrawals has, by process, the results of withdrawStarts that have not been reported yet.
+	withdrawals map[string]rpc.Fault
 
 	hasFailed bool
 	// observerErr is the first error of Runner.Observe.
@@ -50,6 +52,11 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	}
 	o.awaitLocations(ctx, verb, names)
 	o.confirmLocations(ctx, names)
+	if verb == ops.Stop {
+		if err := o.withdrawStarts(ctx, names); err != nil {
+			return err
+		}
+	}
 	switch {
 	case verb != ops.Restart:
 		a := actions[verb]
@@ -68,7 +75,9 @@ func (o *operation) perform(ctx context.Context, a action, names []string) error
 	for len(names) > 0 && o.observerErr == nil {
 		name, count := names[0], 1
 		var err error
+		hasWithdrawn := o.reportWithdrawals(a, name)
 		switch {
+		case hasWithdrawn && !IsSelection(name):
 		case a.precedesStart && o.takesTurns(name), a.followsStop && slices.Contains(o.denied, name):
 		case a.followsStop && o.takesTurns(name):
 			for count < len(names) && o.sharesTurns(name, names[count]) {
@@ -110,7 +119,11 @@ func (o *operation) actOnSelection(ctx context.Context, a action, word string) e
 	group := process.ParseNamespec(word).Group
 	err = o.actOnMany(ctx, a, a.groupMethod, append([]any{group}, a.args...)...)
 	if faultCode(err) == rpc.BadName {
-		o.reportNoGroup(a, group)
+		// The group is known if the stop has withdrawn the start of a process that only other nodes have.
+		isWithdrawn := func(l Location) bool { return l.Group == group && l.IsPending }
+		if a.verb != ops.Stop || o.isOnOneNode() || len(o.locations.Names(isWithdrawn)) == 0 {
+			o.reportNoGroup(a, group)
+		}
 		return nil
 	}
 	return err
@@ -160,6 +173,10 @@ func (o *operation) actOnOne(ctx context.Context, a action, name string) error {
 	}
 	name = process.ParseNamespec(name).String()
 	o.emit(ops.Event{Kind: kind, Verb: a.verb, Name: name, Status: result.Code, Text: result.Text})
+	// The result of a start has only Supervisor's words, which cannot name a step.
+	if refusal := o.locations[name].Refusal; refusal != "" && r.viaMaster && result.Code == rpc.AbnormalTermination {
+		o.notef("%s: %s", name, refusal)
+	}
 	return nil
 }
 

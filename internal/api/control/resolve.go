@@ -46,7 +46,8 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 	}
 	known, err := localNames(ctx, o.runner.Call, o.node)
 	// Managed processes and replicas on other nodes are added, because the server may lack them.
-	for _, name := range append(o.locations.Names(Location.IsRemote), o.replicas.Names()...) {
+	isElsewhere := func(l Location) bool { return l.IsRemote() || verb == ops.Stop && l.IsPending }
+	for _, name := range append(o.locations.Names(isElsewhere), o.replicas.Names()...) {
 		if !o.isOnOneNode() && !slices.Contains(known, name) {
 			known = append(known, name)
 		}

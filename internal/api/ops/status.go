@@ -66,6 +66,10 @@ type ProcessLocation struct {
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
 	// NeedsPlacement is true if the process has no last node, and a restart must leave its node to the rules.
 	NeedsPlacement bool `xmlrpc:"unplaced,omitempty"`
+	// IsPending is true if the process is down, and the cluster starts it now or after a wait.
+	IsPending bool `xmlrpc:"pending,omitempty"`
+	// Refusal names the step for which the cluster would refuse to start the process, and the ways out. It may be "".
+	Refusal string `xmlrpc:"refusal,omitempty"`
 }
 
 // Namespec returns the full name of the process.

@@ -109,9 +109,11 @@ func (d *Device) stopSome(
 	ctx context.Context, app string, force bool, wanted selection,
 ) (stopped device.Containers, err error) {
 	if err := d.withLock(ctx, app, force, func(ctx context.Context, _ *operation, g supervisor.Group) error {
-		err := d.sup.StopList(ctx, filterProcesses(g.Processes, wanted.has))
+		list := filterProcesses(g.Processes, wanted.has)
+		withdrawErr := d.withdrawStarts(ctx, list)
+		err := d.sup.StopList(ctx, list)
 		stopped = d.containers(g.Name, nil)
-		return err
+		return errors.Join(withdrawErr, err)
 	}); err != nil {
 		return device.Containers{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -34,4 +35,25 @@ func (d *Device) startSelected(
 	go func() { othersErr <- d.sup.StartList(ctx, others) }()
 	err := cluster.SequenceError(d.cluster.Ask(ctx, request))
 	return errors.Join(err, <-othersErr)
+}
+
+// withdrawStarts sends a stop to the cluster for those processes of one application that are down and have a pending
+// start. It must precede the local stops, because the end of a step lets the next process start.
+func (d *Device) withdrawStarts(ctx context.Context, list []supervisor.Process) error {
+	if len(list) == 0 || d.cluster == nil {
+		return nil
+	}
+	verdicts := doctor.ListVerdicts(d.cluster.View())
+	// The request does not wait, because the cluster's stops may be waiting for the update lock that the caller holds.
+	request := cluster.RunSequence{Mode: cluster.SequenceStop, Application: list[0].Spec.Group}
+	for _, p := range list {
+		if doctor.IsStartPending(verdicts[p.Spec.Namespec()]) {
+			request.Targets = append(request.Targets, cluster.SequenceTarget{Process: p.Spec.Name})
+		}
+	}
+	if len(request.Targets) == 0 {
+		return nil
+	}
+	_, err := d.cluster.Ask(ctx, request)
+	return err
 }
