@@ -49,7 +49,8 @@ func TestWaitsShareOneProblem(t *testing.T) {
 	if listed, _ := EndExcuses(pending, began.Add(QuietWait-time.Second)); len(listed) != 0 {
 		t.Errorf("a brief wait is listed: %+v", listed)
 	}
-	for after, want := range map[time.Duration]Severity{QuietWait: Warning, DefaultGrace - 1: Warning, DefaultGrace: Error} {
+	severities := map[time.Duration]Severity{QuietWait: Warning, DefaultGrace - 1: Warning, DefaultGrace: Error}
+	for after, want := range severities {
 		listed, _ := EndExcuses(pending, began.Add(after))
 		if len(listed) != 2 {
 			t.Fatalf("after %s: got %d problems, want one for each blocker", after, len(listed))

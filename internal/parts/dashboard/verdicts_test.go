@@ -56,7 +56,8 @@ func TestRedistributionAcceptsRequests(t *testing.T) {
 	self := &cluster.InstanceView{Modes: cluster.Modes{State: cluster.Distribution, Master: "n1", HasOperated: true}}
 	self.Identifier = "n1"
 	v := &cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}
-	if c := (renderer{view: v}).cluster(Cluster{Clustered: true}); c.State != "DISTRIBUTION" || c.EffectiveState != "OPERATION" {
+	c := renderer{view: v}.cluster(Cluster{Clustered: true})
+	if c.State != "DISTRIBUTION" || c.EffectiveState != "OPERATION" {
 		t.Errorf("got the state %s and the effective state %s", c.State, c.EffectiveState)
 	}
 }

@@ -19,7 +19,7 @@ button() {
 	soon ended_job "$id"
 	ended_job "$id" | jq -e '.text, .state == "done"'
 }
-device() { post $edge "/v2/applications/shop/$1" "$2"; }
+device() { post "$edge" "/v2/applications/shop/$1" "$2"; }
 waits() { at 2 why shop:web | grep -q 'waits for shop:warmup'; }
 
 # try STARTED OUTPUT COMMAND... stops web while it waits. STARTED matches the programs that must start nevertheless.
