@@ -51,7 +51,7 @@ func (c *Core) decide() []plan.Verdict {
 	for _, app := range input.Applications {
 		for _, chosen := range app.Tickets {
 			if p := c.byApp[app.Name].find(chosen.Process.Process); p != nil && p.ticket != nil {
-				p.ticket.isJudged = chosen.Owner == c.cfg.Self
+				p.ticket.isJudged = chosen.Owner == source.self.Identifier
 				if !p.ticket.isJudged && !p.ticket.isForClient() {
 					p.ticket.standing = standingDormant
 				}

@@ -81,7 +81,9 @@ func (c *Core) requestSequence(r RunSequence, cause Cause) (*pendingRequest, any
 func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, cause Cause) {
 	procs := run.procs()
 	if !run.starts() {
-		named := matching(procs, func(p *proc) bool { return len(p.running) > 0 || c.isBeingStarted(p) })
+		named := matching(procs, func(p *proc) bool {
+			return len(p.running) > 0 || c.isBeingStarted(p) || c.intentOf(p) == IntentDeferred
+		})
 		c.recordProcessRequest(named, IntentStop, cause)
 		for _, p := range named {
 			c.stopProcess(p, nil, false, cause)

@@ -224,6 +224,7 @@ func (c *Core) resumeTicket(l loss) *ticket {
 	}
 	t.IsUnderWay = false
 	t.IsResumed = true
+	t.isInherited = true
 	return t
 }
 

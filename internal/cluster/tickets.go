@@ -25,6 +25,8 @@ type ticket struct {
 	limitedTo string
 	// ignoresExit is true if the start is complete at RUNNING, even for a wait_exit program.
 	ignoresExit bool
+	// isInherited is true if the local node has taken the ticket over. Its request may be older than a freeze.
+	isInherited bool
 	// obsoleteAfter is the highest ProcessInfo.Change that the process can reach without being started again.
 	obsoleteAfter uint64
 
@@ -235,7 +237,7 @@ func (c *Core) issue(t *ticket) {
 		c.assignNumbered(p.app)
 	}
 	t.IsRepeat = p.isStep() && c.isDone(p) && (t.Kind.IsAutomatic() || t.Kind == plan.Step)
-	t.OverridesFreeze = p.frozen != nil && t.cause.Kind == ByRequest && !t.IsResumed
+	t.OverridesFreeze = p.frozen != nil && t.cause.Kind == ByRequest && !t.isInherited
 	// A user's request has already replaced the record of an earlier stop. A roll-out and a Step ticket leave that
 	// record in place, so they have to override it.
 	leavesRecord := t.Kind == plan.Step || t.cause.Kind == ByRequest && !t.cause.isUser()

@@ -85,12 +85,20 @@ func (s *scope) findWhyNotMissing(e *entry) Reason {
 		return Untriggered
 	case e.IsFrozen:
 		return Frozen
-	case e.Phase == PhaseEvicted && !e.IsGivenUp:
+	case e.Phase == PhaseEvicted && !e.IsGivenUp && !s.continuesSequence(e):
 		return StoppedByStrategy
 	case !s.hasNode(e.Process):
 		return NoNode
 	}
 	return None
+}
+
+// continuesSequence reports whether the ticket follows that of a required process, so that it continues a sequence which
+// that process may have halted.
+func (s *scope) continuesSequence(e *entry) bool {
+	return e.ticket.HasBegun || slices.ContainsFunc(s.entries, func(other entry) bool {
+		return other.HoldsUp && other.Sequence > 0 && other.Sequence < e.Sequence && other.isLive()
+	})
 }
 
 // obeysStrategy reports whether a ticket must not start an application that a failure strategy has stopped. A Created

@@ -69,7 +69,8 @@ func TestTiedStepRunsBeforeLaterProgram(t *testing.T) {
 		mount, db := w.step("base:mount", 1, "n2").succeeded(), w.service(namespec, 2).lost()
 		ticket := w.issue(db, Failover)
 		v := w.want(t, db, starts)
-		if want := (Obstacle{Node: &w.Nodes[1], Reason: NeedsStep, Step: mount}); len(v.Obstacles) != 1 || v.Obstacles[0] != want {
+		want := Obstacle{Node: &w.Nodes[1], Reason: NeedsStep, Step: mount, stepNode: &w.Nodes[1]}
+		if len(v.Obstacles) != 1 || v.Obstacles[0] != want {
 			t.Errorf("%s: got the obstacles %+v, want only the step on n2", namespec, v.Obstacles)
 		}
 
@@ -99,6 +100,18 @@ func TestLapsedStepRefusesStartWithoutSequence(t *testing.T) {
 
 		db.RanOn = []string{"n1"}
 		w.want(t, db, starts)
+	}
+}
+
+func TestRemedyNamesNodeOfStep(t *testing.T) {
+	w := newWorld()
+	w.Nodes[1].Host = w.Nodes[0].Host
+	restore, db := w.step("shop:restore", 1, "n1").succeeded(), w.service("shop:db", 2)
+	db.Nodes = []string{"n2"}
+	w.issue(db, Single)
+	remedy := w.want(t, db, outcome{Withdraw, StepLapsed, restore}).Remedy()
+	if !strings.Contains(remedy, "--nodes n1 shop:restore") || !strings.Contains(remedy, "--nodes n2 shop:db") {
+		t.Errorf("got the remedy %q, want the step on n1 and the program on n2", remedy)
 	}
 }
 

@@ -85,7 +85,14 @@ func (s *scope) checkHosts(e *entry) Verdict {
 }
 
 func (o Obstacle) verdict(act Act) Verdict {
-	return Verdict{Act: act, Reason: o.Reason, Blocker: o.Step, Node: o.Node, IsUnwatched: o.isUnwatched}
+	return Verdict{
+		Act:         act,
+		Reason:      o.Reason,
+		Blocker:     o.Step,
+		Node:        o.Node,
+		StepNode:    o.stepNode,
+		IsUnwatched: o.isUnwatched,
+	}
 }
 
 // demandSteps returns the verdict for a ticket whose chosen host lacks steps that may run.
@@ -162,7 +169,7 @@ func (s *scope) checkHost(e *entry, n *Node, steps []*entry) (obstacle Obstacle,
 		if runner == nil {
 			continue
 		}
-		found := Obstacle{Node: n, Step: step.Process}
+		found := Obstacle{Node: n, Step: step.Process, stepNode: runner}
 		if step.Name.Group == s.app.Name {
 			found.Reason = s.judgeOwnStep(e, step, runner)
 		} else {

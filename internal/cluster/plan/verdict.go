@@ -1,6 +1,9 @@
 package plan
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // A Verdict says what happens to one process now, and why.
 type Verdict struct {
@@ -11,6 +14,8 @@ type Verdict struct {
 	Blocker *Process
 	// Node is the node that the reason names, or nil.
 	Node *Node
+	// StepNode is the node that can run the step Blocker on the host of Node, or nil.
+	StepNode *Node
 	// IsDormant is true if an automatic ticket waits for something else to finish changing its application. Nothing
 	// waits for such a ticket, and it does not count as work in progress.
 	IsDormant bool
@@ -96,6 +101,7 @@ type Obstacle struct {
 	Reason Reason
 	Step   *Process
 
+	stepNode    *Node
 	isUnwatched bool
 }
 
@@ -104,7 +110,7 @@ func (o Obstacle) IsBarred() bool { return o.Reason == StepFailed || o.Reason ==
 
 // String says what is wrong with a barred node.
 func (o Obstacle) String() string {
-	return "the required step " + o.Step.Name.String() + " has not succeeded on its host"
+	return "the required step " + o.Step.Name.String() + " has not succeeded on its host since the node started"
 }
 
 var reasonTexts = map[Reason]string{
@@ -114,13 +120,13 @@ var reasonTexts = map[Reason]string{
 	StoppedByUser:     "a user has stopped it or its application",
 	Finished:          "it has finished earlier, so the cluster does not start it again",
 	Disabled:          "it is disabled",
-	Untriggered:       "no strategy starts it",
+	Untriggered:       "the cluster does not start it automatically",
 	Failed:            "it has failed",
 	StoppedByStrategy: "the cluster has stopped it after a failure, a conflict or a drain",
-	StillStopping:     "it has not stopped",
+	StillStopping:     "its previous run is still stopping",
 	Frozen:            "it is frozen, because a lost node may still run it",
 	NoNode:            "no node that may run it is available",
-	NoMajority:        "it needs a lease, and the cluster waits for a majority of the voters before it repeats a step",
+	NoMajority:        "it needs a lease, and no majority of the voters is connected",
 	AwaitsElection:    "it waits until the nodes have agreed on a Master",
 	AwaitsAgreement:   "it waits until the nodes agree on which of them are lost",
 	AwaitsStop:        "it waits for processes of its application to stop",
@@ -161,8 +167,8 @@ func (v Verdict) Remedy() string {
 		return ""
 	}
 	return fmt.Sprintf("if the step is safe to repeat, run supervisorctl start --nodes %s %s and then start the "+
-		"program; supervisorctl start --nodes %[1]s %[3]s starts it without the step",
-		v.Node.Nick, v.Blocker.Name, v.Process.Name)
+		"program; supervisorctl start --nodes %s %s starts it without the step",
+		cmp.Or(v.StepNode, v.Node).Nick, v.Blocker.Name, v.Node.Nick, v.Process.Name)
 }
 
 func withdraw(reason Reason) Verdict { return Verdict{Act: Withdraw, Reason: reason} }

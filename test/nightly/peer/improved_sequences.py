@@ -38,6 +38,19 @@ def prepares_host_again(s: Situation, process: str) -> bool:
     return hosts == s.hosts_needing(process)
 
 
+def repeats_task_after_loss(s: Situation, process: str) -> bool:
+    """Only ours repeats an untied task, because nothing of its application runs after a node was lost or restarted."""
+    return (
+        s.step.action in ("lose", "return")
+        and s.application.start_sequence > 0
+        and s.has_succeeded(process)
+        and not s.is_tied_to_host(process)
+        and s.starts_only_here(process)
+        and s.running_before == s.victims
+        and any(s.position(name) > s.position(process) for name, _ in s.ours.started)
+    )
+
+
 def starts_after_return(s: Situation, process: str) -> bool:
     """The original starts nothing, and ours starts an unfinished process that should run."""
     return (
