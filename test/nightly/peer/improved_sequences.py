@@ -7,6 +7,10 @@ def keeps_users_stop(s: Situation, process: str) -> bool:
     return not s.step.is_request and s.is_stopped_by_user(process) and s.starts_only_in_original(process)
 
 
+def repeats_task_by_rule(s: Situation, process: str) -> bool:
+    return skips_finished_task(s, process) or repeats_task_after_loss(s, process)
+
+
 def skips_finished_task(s: Situation, process: str) -> bool:
     """The original repeats a task that still counts, or gives up the sequence because it cannot repeat the task."""
     if s.step.action not in ("lose", "return") or s.strongest_strategy == "RESTART_APPLICATION":

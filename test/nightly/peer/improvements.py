@@ -13,7 +13,7 @@ from situation import Situation
 
 IMPROVEMENTS: dict[str, Callable[[Situation, str], bool]] = {
     "a process that a user has stopped": sequences.keeps_users_stop,
-    "a `wait_exit` program that has succeeded": sequences.skips_finished_task,
+    "a `wait_exit` program that has succeeded": sequences.repeats_task_by_rule,
     "a `wait_exit` program that is tied to a host": sequences.prepares_host_again,
     "a process that should run, when a node returns": sequences.starts_after_return,
     "a start that does not make its program RUNNING, or whose node is lost": placement.retries_on_other_nodes,
