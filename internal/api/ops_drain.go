@@ -333,6 +333,8 @@ func (o *operations) locateMoved(ctx context.Context, t target, names []string) 
 			change.Reason = "it is " + p.Shown.String()
 			if p.Reason != "" {
 				change.Reason += ": " + p.Explanation()
+			} else if blocker := view.Verdict(p).Blocker; blocker != nil {
+				change.Reason += ", because it needs " + blocker.Name.String()
 			}
 		}
 		list = append(list, change)

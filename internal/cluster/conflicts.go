@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -32,14 +33,20 @@ func (c *Core) conflicts() (list []*proc) {
 	return list
 }
 
-// hasUnattendedConflict reports whether there is a conflict in an application for which the Master has no job.
+// hasUnattendedConflict reports whether there is a conflict that no job of the Master may be about to end.
 func (c *Core) hasUnattendedConflict() bool {
 	return slices.ContainsFunc(c.conflicts(), func(p *proc) bool { return !c.isAttended(p) })
 }
 
-// isAttended reports whether the local node is stopping, starting or repairing the application of a process.
+// isAttended reports whether the local node is stopping, starting or repairing the application of a process. A job
+// that waits for a step does not count, because the step may run for any length of time.
 func (c *Core) isAttended(p *proc) bool {
-	return p.app.stopJob != nil || p.app.startJob.isCommitted() || c.failures.hasWorkFor(p.app)
+	if p.app.stopJob != nil {
+		return true
+	}
+	runsStep := func(q *proc) bool { return q.isStep() && q != p && q.state == process.Running }
+	hasWork := p.app.startJob.isCommitted() || c.failures.hasWorkFor(p.app)
+	return hasWork && !slices.ContainsFunc(p.app.procs, runsStep)
 }
 
 // isConciliating reports whether the jobs of the last conciliation are still running.

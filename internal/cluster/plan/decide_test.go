@@ -103,6 +103,18 @@ func TestLapsedStepRefusesStartWithoutSequence(t *testing.T) {
 	}
 }
 
+func TestFailedTiedStepRefusesUsersStart(t *testing.T) {
+	w := newWorld()
+	w.app("shop").Sequence = 1
+	mount, db := w.step("shop:mount", 1, "n1"), w.service("shop:db", 2)
+	db.Nodes = []string{"n1"}
+	w.issue(db, Single)
+	w.want(t, db, starts)
+
+	mount.failed("n1")
+	w.want(t, db, outcome{Withdraw, StepFailed, mount})
+}
+
 func TestRemedyNamesNodeOfStep(t *testing.T) {
 	w := newWorld()
 	w.Nodes[1].Host = w.Nodes[0].Host
@@ -206,6 +218,18 @@ func TestWaitsForEarlierApplication(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRepairWaitsForProcessBeforeRepeatedStep(t *testing.T) {
+	w := newWorld()
+	w.app("shop").Sequence = 1
+	w.app("wiki").Sequence = 2
+	db, wiki := w.service("shop:db", 1).lost(), w.service("wiki:web", 1).lost()
+	migrate := w.step("shop:migrate", 2).succeeded()
+	w.issue(db, Failover)
+	w.issue(wiki, Failover)
+	w.want(t, db, outcome{Wait, NeedsStep, migrate})
+	w.want(t, wiki, outcome{Wait, AwaitsApplication, db})
 }
 
 func TestEachReasonHasText(t *testing.T) {

@@ -217,8 +217,10 @@ func (s *scope) judgeOwnStep(e, step *entry, runner *Node) Reason {
 	hasFailed := wasTried || slices.Contains(step.FailedOn, runner.ID)
 	wasInterrupted := step.isStoppedByUser() && !step.IsDone
 	mayRun := !hasFailed && !wasInterrupted && s.mayRepeatSteps(e, runner)
-	// A user may start single programs out of order, and a program outside the sequence follows no step.
-	isOutOfOrder := e.ticket.Kind.IsRequest() && e.ticket.Kind != Rollout || e.Sequence <= 0
+	// A user may start single programs out of order, unless the step has failed. A program outside the sequence
+	// follows no step.
+	isUsersStart := e.ticket.Kind.IsRequest() && e.ticket.Kind != Rollout
+	isOutOfOrder := isUsersStart && len(step.FailedOn) == 0 || e.Sequence <= 0
 	switch {
 	case step.Sequence >= e.position: // The whole application moves, so its later steps run on the new host too.
 		if mayRun && !step.isLive() {

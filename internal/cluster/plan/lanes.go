@@ -58,6 +58,9 @@ func (s *scope) makesProgress(e *entry) bool {
 	switch {
 	case e.verdict.Reason == AwaitsStop:
 		return !s.app.IsLocked
+	case e.verdict.Reason == NeedsStep, e.verdict.Reason == AwaitsAgreement:
+		// The steps have no tickets yet. Only the next verdict shows whether the process starts before them or after.
+		return true
 	case e.verdict.Act == Wait:
 		return false
 	}
