@@ -19,6 +19,13 @@ func (a *ApplicationView) HasStartSequence() bool {
 	return a.Rules.Managed && slices.ContainsFunc(a.Processes, isSequenced)
 }
 
+// KeepsForUsers reports whether the rules let only a user who names the process start it, because it is outside the
+// start sequence of its application. A start of the whole application leaves such a process alone, and a restart starts
+// it again only if it was running.
+func (a *ApplicationView) KeepsForUsers(p *ProcessView) bool {
+	return p.Rules.StartSequence <= 0 && p.FollowsSequence() && a.HasStartSequence()
+}
+
 // FollowsSequence reports whether a front end may name the process in a RunSequence request. Replicas and scheduled
 // jobs have their own schedulers. The receiver may be nil.
 func (p *ProcessView) FollowsSequence() bool { return p != nil && !p.IsReplica && !p.RunsOnSchedule() }

@@ -65,6 +65,30 @@ func (all Locations) Names(keep func(Location) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !keep(all[name]) })
 }
 
+// IsApplication reports whether a word is the bare name of a managed application, and not also the name of a process.
+func (all Locations) IsApplication(word string) bool {
+	if _, isProcess := all[word]; isProcess || word == "all" {
+		return false
+	}
+	for _, l := range all {
+		if l.Group == word {
+			return true
+		}
+	}
+	return false
+}
+
+// ExpandApplications replaces the bare name of each managed application with "name:*", also in an exclusion.
+func (all Locations) ExpandApplications(words []string) []string {
+	expanded := slices.Clone(words)
+	for i, word := range words {
+		if all.IsApplication(strings.TrimPrefix(word, "!")) {
+			expanded[i] += ":*"
+		}
+	}
+	return expanded
+}
+
 // NewLocations indexes the result of ops.locate.
 func NewLocations(list []Location) Locations {
 	all := make(Locations, len(list))

@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/rules"
+)
+
+// This file says where the rules allow a managed process. It ignores the state and the load of the nodes, which matter
+// only if the cluster chooses the node.
+
+// AllowsStartOn reports whether identifiers and distribution allow a start of a managed process on a node. A process
+// whose rule has @ or # is allowed nowhere until the cluster has assigned its node.
+func (v *View) AllowsStartOn(p *ProcessView, n *InstanceView) bool {
+	app := v.Application(p.Namespec.Group)
+	if app.Rules.Distribution == rules.AllInstances {
+		return v.namesNode(p.Identifiers, n)
+	}
+	return v.namesNode(app.Identifiers, n) && !v.isApartFromApplication(app, p, n)
+}
+
+// ExplainMisplacement returns the rule that forbids the copy of a managed process on a node, or "" if there is none.
+func (v *View) ExplainMisplacement(p *ProcessView, n *InstanceView) string {
+	app := v.Application(p.Namespec.Group)
+	if app.Rules.Distribution == rules.AllInstances {
+		// Each node makes its own assignments for @ and #, so any node of the list may be the right one.
+		if ids := p.Rules.Identifiers; !ids.All && !v.namesNode(ids.Names, n) {
+			return "identifiers"
+		}
+		return ""
+	}
+	switch {
+	case !v.namesNode(app.Identifiers, n):
+		return "identifiers"
+	case v.isApartFromApplication(app, p, n):
+		return "distribution"
+	}
+	return ""
+}
+
+// namesNode reports whether a resolved identifiers rule includes a node.
+func (v *View) namesNode(identifiers []string, n *InstanceView) bool {
+	isNode := func(other *InstanceView) bool { return other.Identifier == n.Identifier }
+	return slices.ContainsFunc(identifiers, func(name string) bool {
+		return name == "*" || slices.ContainsFunc(v.Resolve(name), isNode)
+	})
+}
+
+// isApartFromApplication reports whether the other processes of an application that stays together run on an allowed
+// node, and none of them shares the node n or, for SINGLE_NODE, its host.
+func (v *View) isApartFromApplication(app *ApplicationView, p *ProcessView, n *InstanceView) (isApart bool) {
+	for _, other := range app.Processes {
+		if other.Namespec == p.Namespec || !other.FollowsSequence() {
+			continue
+		}
+		for _, id := range other.Running {
+			m := v.Instance(id)
+			if m == nil || !v.namesNode(app.Identifiers, m) {
+				continue
+			}
+			if id == n.Identifier || app.Rules.Distribution == rules.SingleNode && m.sameMachine(n.Identity) {
+				return false
+			}
+			isApart = true
+		}
+	}
+	return isApart
+}
