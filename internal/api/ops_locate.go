@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -24,6 +25,7 @@ func (o *operations) locateMethod() rpc.Method {
 			locations := []ops.ProcessLocation{}
 			view := o.view()
 			verdicts := doctor.ListVerdicts(view)
+			obstacles := view.FindObstacles()
 			for _, app := range view.Applications {
 				if !app.Rules.Managed {
 					continue
@@ -33,9 +35,9 @@ func (o *operations) locateMethod() rpc.Method {
 				for _, p := range app.Processes {
 					if !p.IsReplica { // ops.replicas has their locations.
 						location := o.locateProcess(view, p)
+						addStartRules(&location, view, p, obstacles[p.Namespec])
 						location.IsSequenced = isSequenced
 						location.IsPending = doctor.IsStartPending(verdicts[p.Namespec])
-						location.Refusal = doctor.DescribeRefusal(verdicts[p.Namespec])
 						locations = append(locations, location)
 					}
 				}
@@ -73,8 +75,36 @@ func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) o
 			lastStart = at.Info.Start
 		}
 	}
-	location.NeedsPlacement = location.Last == "" && p.FollowsSequence() && view.NeedsPlacement(p)
 	return location
+}
+
+// addStartRules adds to a location what the rules say about a user's start of the process.
+func addStartRules(l *ops.ProcessLocation, view *cluster.View, p *cluster.ProcessView, obstacles []plan.Obstacle) {
+	isInConflict := view.EffectiveState() == cluster.Conciliation
+	l.IsRuled = l.Doubt == "" && !isInConflict && view.CheckRequest(cluster.RunSequence{}) == nil
+	l.IsManualTask = view.SkipsTask(p.Namespec)
+	l.StartsWithApplication = !l.IsManualTask && !view.Application(l.Group).KeepsForUsers(p)
+	l.IsJob = p.RunsOnSchedule()
+	if l.IsJob {
+		return // Each node runs its own jobs.
+	}
+	for _, nick := range slices.Compact([]string{l.Node, l.Last}) {
+		if node := view.Instance(identifierOfNick(view, nick)); node != nil && !mayStartOn(view, p, node) {
+			l.Forbidden = append(l.Forbidden, nick)
+		}
+	}
+	for _, obstacle := range obstacles {
+		// A refusal in the second half of a restart would leave a running process down.
+		if !obstacle.IsBarred() || !slices.Contains(l.Running, obstacle.Node.Nick) {
+			l.Unprepared = append(l.Unprepared, obstacle.Node.Nick)
+		}
+	}
+	l.NeedsPlacement = l.Last == "" && len(l.Forbidden) > 0
+}
+
+// mayStartOn reports whether a node has the program of a managed process, and the rules allow the process there.
+func mayStartOn(view *cluster.View, p *cluster.ProcessView, node *cluster.InstanceView) bool {
+	return p.At(node.Identifier) != nil && view.AllowsStartOn(p, node)
 }
 
 // locationDoubt returns the reason why the cluster view may be missing a running copy of a process, or "".

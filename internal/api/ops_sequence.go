@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 var sequenceModes = map[ops.Verb]cluster.SequenceMode{
@@ -30,10 +31,11 @@ func (o *operations) sequenceMethods() []rpc.Method {
 			rpc.Param{Name: "on", Kind: rpc.Array, Doc: "for each name, the nick of its node, or empty for any"},
 			rpc.Param{Name: "strategy", Kind: rpc.String, Doc: "the starting strategy, if not the application's"},
 			rpc.Param{Name: "complete", Kind: rpc.Boolean, Doc: "with start, skip the steps that still count"},
+			rpc.Param{Name: "single", Kind: rpc.Boolean, Doc: "with start, obey only the steps that are tied to a host"},
 		),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the result of each stop and start", Type: []ops.Event(nil)},
 		Fn:     o.runSequence,
-	}}
+	}, o.awaitSequenceMethod()}
 }
 
 func (o *operations) runSequence(ctx context.Context, a rpc.Args) (any, error) {
@@ -75,6 +77,8 @@ func parseSequence(
 		return request, rpc.NewFault(rpc.IncorrectParameters, "the option names is required: give a list of processes")
 	case len(options.Nodes) != len(options.Names):
 		return request, rpc.NewFault(rpc.IncorrectParameters, "the option on needs one element for each name")
+	case options.Verb == ops.Start && options.IsSingle:
+		mode = cluster.SequenceSingle
 	case options.Verb == ops.Start && options.Completes:
 		mode = cluster.SequenceComplete
 	}
@@ -91,9 +95,21 @@ func parseSequence(
 		}
 		request.Targets = append(request.Targets, cluster.SequenceTarget{Process: ns.Process, Node: options.Nodes[i]})
 	}
-	byRules := view.Application(request.Application).Rules.StartingStrategy
-	request.Strategy, err = parseStartingStrategy(cmp.Or(options.Strategy, byRules.String()))
+	request.Strategy, err = parseStartingStrategy(cmp.Or(options.Strategy, defaultStrategy(view, request).String()))
 	return request, err
+}
+
+// defaultStrategy returns the starting strategy of the application. It replaces LOCAL with CONFIG if the rules forbid
+// the local node for a process that they have to place.
+func defaultStrategy(view *cluster.View, r cluster.RunSequence) rules.StartingStrategy {
+	app := view.Application(r.Application)
+	mustLeave := func(t cluster.SequenceTarget) bool {
+		return t.Node == "" && !mayStartOn(view, app.Process(t.Process), view.Self)
+	}
+	if app.Rules.StartingStrategy == rules.Local && slices.ContainsFunc(r.Targets, mustLeave) {
+		return rules.Config
+	}
+	return app.Rules.StartingStrategy
 }
 
 // admitTargets returns the targets that the caller may act on, and the results for the others. Like Supervisor's

@@ -30,7 +30,11 @@ func (o *operations) sequenceEvents(ctx context.Context, result cluster.Sequence
 		events = append(events, newResultEvent(ops.Stop, outcome.Process, err))
 	}
 	for _, outcome := range result.Starts {
-		events = append(events, newResultEvent(ops.Start, outcome.Process, o.startError(ctx, outcome)))
+		event := newResultEvent(ops.Start, outcome.Process, o.startError(ctx, outcome))
+		if node := o.view().Instance(outcome.Node); node != nil && outcome.Status == cluster.SequenceSucceeded {
+			event.Node = cmp.Or(node.Nick, node.Identifier)
+		}
+		events = append(events, event)
 	}
 	// Outside a terminal, the client omits the hints of results, so a note names the step too.
 	isHalted := func(outcome cluster.SequenceOutcome) bool { return outcome.Status == cluster.SequenceHalted }

@@ -37,6 +37,9 @@ const (
 	SequenceStop
 	// SequenceRestart stops all targets, and then starts them.
 	SequenceRestart
+	// SequenceSingle starts each target out of order, as Supervisor does, but obeys the steps that are tied to its host.
+	// It does not wait for the exit of a target.
+	SequenceSingle
 )
 
 // SequenceTarget is one process of a RunSequence request. It must not be a replica.
@@ -82,7 +85,7 @@ func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, c
 	procs := run.procs()
 	if !run.starts() {
 		named := matching(procs, func(p *proc) bool {
-			return len(p.running) > 0 || c.isBeingStarted(p) || c.intentOf(p) == IntentDeferred
+			return len(p.running) > 0 || c.isBeingStarted(p) || c.intentOf(p) == IntentDeferred || c.isDesired(p)
 		})
 		c.recordProcessRequest(named, IntentStop, cause)
 		for _, p := range named {
@@ -92,8 +95,11 @@ func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, c
 		return
 	}
 	kind := plan.Group
-	if run.mode == SequenceComplete {
+	switch run.mode {
+	case SequenceComplete:
 		kind = chooseCompletion(c.describeApplication(run.app))
+	case SequenceSingle:
+		kind = plan.Single
 	}
 	for _, m := range run.members {
 		p := m.proc
@@ -103,7 +109,11 @@ func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, c
 		m.ticket.OnlyOn = m.target.Node
 		m.ticket.IsRepair = run.stops() && m.wasUp
 		m.ticket.IsResumed = run.mode == SequenceComplete
-		if kind == plan.Group || !c.isDone(p) {
+		if kind == plan.Single {
+			m.ticket.IsOutOfOrder = true
+			m.ticket.ignoresExit = true
+		}
+		if kind != plan.Complete || !c.isDone(p) {
 			c.recordProcessRequest([]*proc{p}, IntentRun, cause)
 		}
 		if run.stops() {

@@ -20,7 +20,7 @@ type SequenceResult struct {
 type SequenceOutcome struct {
 	Process process.Namespec
 	Status  SequenceStatus
-	// Node is the identifier of the node on which the process did not come up, or "".
+	// Node is the identifier of the node on which the start has succeeded or failed, or "".
 	Node string
 	// Reason explains a failure or a halt, and is empty otherwise.
 	Reason string
@@ -99,7 +99,7 @@ func (c *Core) startOutcomes(run *sequenceRun) []SequenceOutcome {
 // startOutcome returns the outcome of one start, without the reason for a halt.
 func (c *Core) startOutcome(run *sequenceRun, m *sequenceMember) SequenceOutcome {
 	p, n := m.proc, m.lastAttempt(c.nodes)
-	mustExit := p.rules.WaitExit && p.rules.StartSequence > 0
+	mustExit := p.rules.WaitExit && p.rules.StartSequence > 0 && run.mode != SequenceSingle
 	isReady := p.state == process.Running && !mustExit
 	outcome := SequenceOutcome{Process: p.ns, Status: SequenceFailed}
 	switch info := p.infos[n]; {
@@ -123,6 +123,9 @@ func (c *Core) startOutcome(run *sequenceRun, m *sequenceMember) SequenceOutcome
 	default:
 		outcome.Node = n.id.Identifier
 		outcome.Reason = info.failureReason()
+	}
+	if outcome.Status == SequenceSucceeded {
+		outcome.Node = identifierOf(n)
 	}
 	return outcome
 }

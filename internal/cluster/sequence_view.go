@@ -1,10 +1,6 @@
 package cluster
 
-import (
-	"slices"
-
-	"github.com/supvisors/supvisors/rules"
-)
+import "slices"
 
 // OrdersStartOf reports whether front ends must start an application with RunSequence. That is the case if the
 // application has a start sequence and the cluster has a Master.
@@ -29,21 +25,3 @@ func (a *ApplicationView) KeepsForUsers(p *ProcessView) bool {
 // FollowsSequence reports whether a front end may name the process in a RunSequence request. Replicas and scheduled
 // jobs have their own schedulers. The receiver may be nil.
 func (p *ProcessView) FollowsSequence() bool { return p != nil && !p.IsReplica && !p.RunsOnSchedule() }
-
-// NeedsPlacement reports whether the cluster has to choose the node for a process that has no last node. The local node
-// would be a wrong default if the rules exclude it, or if its host may have lost the effect of a step.
-func (v *View) NeedsPlacement(p *ProcessView) bool {
-	app := v.Application(p.Namespec.Group)
-	names, staysTogether := p.Identifiers, app.Rules.Distribution != rules.AllInstances
-	if staysTogether {
-		names = app.Identifiers
-	}
-	allowsAll := slices.Contains(names, "*")
-	namesSelf := func(name string) bool { return slices.Contains(v.Resolve(name), v.Self) }
-	if !allowsAll && !slices.ContainsFunc(names, namesSelf) {
-		return true
-	}
-	mayBeTied := staysTogether || !allowsAll || len(p.Infos) == 1
-	isEarlierStep := func(q *ProcessView) bool { return q.isDone && q.Rules.StartSequence < p.Rules.StartSequence }
-	return mayBeTied && slices.ContainsFunc(app.Processes, isEarlierStep)
-}

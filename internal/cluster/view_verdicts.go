@@ -45,6 +45,23 @@ func (v *View) PredictCompletion(app *ApplicationView, targets []process.Namespe
 
 // decide returns the verdicts by name, as if the local node also held the given tickets.
 func (v *View) decide(tickets []SharedTicket) map[process.Namespec]plan.Verdict {
+	verdicts := map[process.Namespec]plan.Verdict{}
+	for _, verdict := range plan.Decide(v.describe(tickets)) {
+		verdicts[verdict.Process.Name] = verdict
+	}
+	return verdicts
+}
+
+// FindObstacles returns, by process, the nodes on which a step keeps a user from starting that process at once. It
+// examines the local node, and the nodes on which the process runs or has run.
+func (v *View) FindObstacles() map[process.Namespec][]plan.Obstacle {
+	return plan.FindObstacles(v.describe(nil), func(p *plan.Process) []string {
+		return appendNew(slices.Clip(p.RanOn), v.Self.Identifier)
+	})
+}
+
+// describe returns the input of plan.Decide, as if the local node also held the given tickets.
+func (v *View) describe(tickets []SharedTicket) *plan.Cluster {
 	self := *v.Self
 	self.Modes.Tickets = slices.Concat(self.Modes.Tickets, tickets)
 	source := planSource{self: &self, rollingOut: v.rollingOut, localWork: v.localWork}
@@ -59,9 +76,5 @@ func (v *View) decide(tickets []SharedTicket) map[process.Namespec]plan.Verdict 
 			source.apps = append(source.apps, app.description)
 		}
 	}
-	verdicts := map[process.Namespec]plan.Verdict{}
-	for _, verdict := range plan.Decide(source.assemble()) {
-		verdicts[verdict.Process.Name] = verdict
-	}
-	return verdicts
+	return source.assemble()
 }

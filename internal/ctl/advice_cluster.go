@@ -44,17 +44,6 @@ func (c *control) adviseOnClusterRefusal(ctx context.Context, err error) {
 	}
 }
 
-// adviseOnIncompleteStart warns if an application has started without a required program. As in Supvisors, the start
-// itself counts as a success as soon as any process of the application runs.
-func (c *control) adviseOnIncompleteStart(ctx context.Context, app string) {
-	if !isTerminal(c.errOut) || c.exitStatus != 0 {
-		return
-	}
-	if info, _ := c.callRecord(ctx, "supvisors.get_application_info", app); info.boolean("major_failure") {
-		c.advisef("warning: a required program of %s has not started. To see the cause, run: supervisorctl doctor", app)
-	}
-}
-
 // adviseOnSynchronization names the nodes that have not joined the cluster.
 func (c *control) adviseOnSynchronization(ctx context.Context) {
 	nodes, err := fetch[[]ops.Node](ctx, c, "ops.nodes")

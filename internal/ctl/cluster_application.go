@@ -9,21 +9,22 @@ import (
 // callForApplications calls the command's RPC method for each named managed application, or for all managed
 // applications. If the command takes a strategy, the strategy is the first argument.
 func callForApplications(ctx context.Context, c *control, in *invocation) error {
-	names, args := in.names, []any{}
+	names := in.names
 	if in.strategies != nil {
 		names = names[1:]
-		args = append(args, in.strategy)
 	}
 	infos, err := c.callRecords(ctx, "supvisors.get_all_applications_info")
 	if err != nil {
 		return c.reportFault("", err)
 	}
 	for _, name := range c.selectManaged(infos, names, strings.TrimSuffix(in.name, "_application")) {
-		if err := c.callAndPrint(ctx, name, name+" "+in.resultPrefix, in.method, append(args, name)...); err != nil {
-			return err
-		}
 		if in.strategies != nil {
-			c.adviseOnIncompleteStart(ctx, name)
+			err = c.startApplication(ctx, in, name)
+		} else {
+			err = c.callAndPrint(ctx, name, name+" "+in.resultPrefix, in.method, name)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

@@ -76,6 +76,7 @@ var probes = []string{
 // servers lack.
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
 	`ops.updateGroup ["changed"]`, `ops.updateGroup ["gone"]`, `ops.updateGroup ["stuck"]`,
+	`ops.await_sequence ["app"]`, `ops.await_sequence ["another_application"]`,
 	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []",
 	"supvisors.get_instance_reasons []"}
 

@@ -26,12 +26,22 @@ type Location struct {
 	Doubt string `xmlrpc:"doubt"`
 	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
-	// NeedsPlacement is true if the process has no last node, and a restart must leave its node to the rules.
-	NeedsPlacement bool `xmlrpc:"unplaced,omitempty"`
+	// IsRuled is true if the rules decide about a user's start at present. It is false during a conflict or a freeze,
+	// and without a Master.
+	IsRuled bool `xmlrpc:"ruled,omitempty"`
+	// Forbidden lists those of Server and Last on which the rules forbid a start, or which lack the program.
+	Forbidden []string `xmlrpc:"forbidden,omitempty"`
+	// Unprepared lists the nodes on which a start has to go through the cluster, because of a step that is tied to the
+	// host. It covers Server and the nodes that have run the process.
+	Unprepared []string `xmlrpc:"unprepared,omitempty"`
+	// StartsWithApplication is true if a start of the whole application includes the process. IsManualTask is true if
+	// even a restart of the application leaves the process alone.
+	StartsWithApplication bool `xmlrpc:"with_application,omitempty"`
+	IsManualTask          bool `xmlrpc:"manual_task,omitempty"`
+	// IsJob is true if the process has a schedule.
+	IsJob bool `xmlrpc:"job,omitempty"`
 	// IsPending is true if the process is down, and the cluster starts it now or after a wait.
 	IsPending bool `xmlrpc:"pending,omitempty"`
-	// Refusal names the step for which the cluster would refuse to start the process, and the ways out. It may be "".
-	Refusal string `xmlrpc:"refusal,omitempty"`
 }
 
 // IsRemote reports whether the process runs, but not on the server.

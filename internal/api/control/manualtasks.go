@@ -13,7 +13,8 @@ import (
 // skipsTasksOf reports whether word is an "app:*" that was expanded from the bare name of an app, and that the user has
 // not also typed.
 func (o *operation) skipsTasksOf(word string) bool {
-	return IsSelection(word) && o.isInNamedApp(word) && !slices.ContainsFunc(o.request.Typed, func(typed string) bool {
+	isNamed := o.isInNamedApp(word) || o.isInNamedApplication(word)
+	return IsSelection(word) && isNamed && !slices.ContainsFunc(o.request.Typed, func(typed string) bool {
 		return IsSelection(typed) && Selects(typed, word)
 	})
 }
@@ -38,12 +39,16 @@ func (o *operation) withoutTasks(word string, found []Replica) []Replica {
 // isUnnamedTask reports whether a replica is a manual task that the user has selected only by the name of its app.
 func (o *operation) isUnnamedTask(r Replica) bool {
 	name := r.Namespec()
-	selectsTask := func(word string) bool {
+	return r.Program.IsManualTask && (o.isInNamedApp(name) || o.isInNamedApplication(name)) && !o.isSelectedByName(name)
+}
+
+// isSelectedByName reports whether the user has selected a process with anything but the bare name of its group.
+func (o *operation) isSelectedByName(name string) bool {
+	selects := func(word string) bool {
 		isSelecting := !strings.HasPrefix(word, "!") && !o.replicas.isApp(word)
 		return isSelecting && (word == "all" || slices.Contains(SelectNames([]string{name}, []string{word}), name))
 	}
-	return r.Program.IsManualTask && o.isInNamedApp(name) &&
-		!slices.ContainsFunc(o.replicas.Expand(o.request.Typed), selectsTask)
+	return slices.ContainsFunc(o.replicas.Expand(o.request.Typed), selects)
 }
 
 // dropUnnamedTasks removes the unnamed tasks from the names of processes into which patterns were expanded.

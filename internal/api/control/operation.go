@@ -173,10 +173,7 @@ func (o *operation) actOnOne(ctx context.Context, a action, name string) error {
 	}
 	name = process.ParseNamespec(name).String()
 	o.emit(ops.Event{Kind: kind, Verb: a.verb, Name: name, Status: result.Code, Text: result.Text})
-	// The result of a start has only Supervisor's words, which cannot name a step.
-	if refusal := o.locations[name].Refusal; refusal != "" && r.viaMaster && result.Code == rpc.AbnormalTermination {
-		o.notef("%s: %s", name, refusal)
-	}
+	o.reportNote(name, result)
 	return nil
 }
 

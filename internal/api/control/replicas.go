@@ -156,7 +156,7 @@ func (o *operation) callHolders(ctx context.Context, a action, replicas []Replic
 		r := replicas[i]
 		fault := rpc.Fault{Code: ops.StatusIncomplete, Text: "it has no node: " + r.Reason}
 		if r.Node != "" {
-			fault, errs[i] = o.callRoute(ctx, a, o.routeTo(r))
+			fault, errs[i] = o.callMethod(ctx, a, o.routeTo(r))
 		}
 		results[i] = replicaResult{Replica: r, code: fault.Code, text: fault.Text}
 	})

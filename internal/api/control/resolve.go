@@ -15,6 +15,8 @@ type selection struct {
 	replicas Programs
 	// namedApps lists the apps that the user has given by their bare name.
 	namedApps []string
+	// namedApplications is like namedApps for the applications with rules.
+	namedApplications []string
 	// unnamedJobs holds the scheduled jobs that the user did not name. A start only resumes their schedule.
 	unnamedJobs map[string]bool
 }
@@ -27,16 +29,17 @@ func (s selection) isInNamedApp(word string) bool {
 	return word != "all" && slices.Contains(s.namedApps, process.ParseNamespec(word).Group)
 }
 
-// resolve sets o.selection, and returns the names of the request without patterns and bare names of apps.
+// resolve sets o.selection, and returns the names of the request without patterns and bare names of apps or
+// applications.
 func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string, err error) {
 	if err := o.loadReplicas(ctx, verb); err != nil {
 		return nil, err
 	}
 	o.namedApps = slices.DeleteFunc(slices.Clone(o.request.Typed), func(word string) bool { return !o.replicas.isApp(word) })
-	names = o.replicas.ExpandApps(o.request.Names)
+	names = o.expandApplications(verb, o.replicas.ExpandApps(o.request.Names))
 	// The methods for a group and for all processes leave out jobs themselves.
 	isOneByOne := len(o.locations) > 0 || len(o.replicas) > 0 || o.request.IsRolling || o.runner.MayStart != nil
-	mayCoverJobs := slices.ContainsFunc(o.request.Typed, IsPattern) || len(o.namedApps) > 0 ||
+	mayCoverJobs := slices.ContainsFunc(o.request.Typed, IsPattern) || len(o.namedApps)+len(o.namedApplications) > 0 ||
 		isOneByOne && slices.ContainsFunc(o.request.Typed, IsSelection)
 	if mayCoverJobs && (verb == ops.Start || verb == ops.Restart) {
 		o.unnamedJobs, err = UnnamedJobs(ctx, o.runner.Call, o.node, o.replicas.Expand(o.request.Typed))
@@ -46,7 +49,9 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 	}
 	known, err := localNames(ctx, o.runner.Call, o.node)
 	// Managed processes and replicas on other nodes are added, because the server may lack them.
-	isElsewhere := func(l Location) bool { return l.IsRemote() || verb == ops.Stop && l.IsPending }
+	isElsewhere := func(l Location) bool {
+		return l.IsRemote() || verb == ops.Stop && l.IsPending || slices.Contains(o.namedApplications, l.Group)
+	}
 	for _, name := range append(o.locations.Names(isElsewhere), o.replicas.Names()...) {
 		if !o.isOnOneNode() && !slices.Contains(known, name) {
 			known = append(known, name)
@@ -55,6 +60,7 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 	names = SelectNames(known, o.replicas.Expand(names))
 	if verb == ops.Start || verb == ops.Restart {
 		names = o.dropUnnamedTasks(names)
+		names = slices.DeleteFunc(names, func(name string) bool { return o.isKeptForUsers(name, verb == ops.Restart) })
 	}
 	return names, err
 }

@@ -59,8 +59,12 @@ func (o *operation) isLimited(a action) bool {
 	return o.runner.MayStart != nil && (a.followsStop || a.precedesStart && o.runner.KeepsOthers)
 }
 
-// isLeftOut reports whether Runner.MayStart excludes a process from an action.
+// isLeftOut reports whether Runner.MayStart or the name of an application excludes a process from an action.
 func (o *operation) isLeftOut(a action, name string) bool {
+	isRestart := a.precedesStart || a.followsStop
+	if (a.startsProcess || isRestart) && o.isKeptForUsers(name, isRestart) {
+		return true
+	}
 	return o.isLimited(a) && !o.runner.MayStart(name)
 }
 
@@ -88,6 +92,9 @@ func (o *operation) restartRolling(ctx context.Context, words []string) error {
 		}
 		for _, name := range members {
 			l, isManaged := o.locations.Find(name)
+			if o.isKeptForUsers(name, true) {
+				continue
+			}
 			if isManaged && word == "all" && o.node == "" && !slices.Contains(l.Running, l.Server) {
 				err = o.resumeIfJob(ctx, name) // "all" never includes processes on other nodes.
 			} else {
@@ -138,7 +145,7 @@ func (o *operation) resumeIfJob(ctx context.Context, name string) error {
 	if !o.isUnnamedJob(name) {
 		return nil
 	}
-	result, err := o.callRoute(ctx, startAction, route{name: name, node: o.node})
+	result, err := o.callMethod(ctx, startAction, route{name: name, node: o.node})
 	if err == nil && result.Code != rpc.Disabled && result.Code != rpc.BadName {
 		o.report(startAction, name, result.Code, result.Text)
 	}

@@ -20,8 +20,15 @@ type route struct {
 	// isOptional marks a rejection that does not count as a failure if the user has selected a whole group or
 	// "all".
 	isOptional bool
-	// viaMaster is set if the Master chooses the node for a start.
+	// viaMaster is set if the rules choose the node for a start.
 	viaMaster bool
+	// needsSteps is set if the cluster has to carry out a start on node, because of a step that is tied to that host.
+	needsSteps bool
+}
+
+// isPlain reports whether Supervisor's method on the given node does all that the route asks for.
+func (r route) isPlain(node string) bool {
+	return r.node == node && r.rejection == "" && !r.viaMaster && !r.needsSteps
 }
 
 // routeOf decides where an action on a process is carried out. An action on a managed process goes to the node that
@@ -32,7 +39,7 @@ func (o *operation) routeOf(a action, name string) route {
 	here := cmp.Or(o.node, l.Server)
 	nodes := strings.Join(l.Running, ", ")
 	movedTo := o.movedTo[process.ParseNamespec(name).String()]
-	isClusterWide := o.request.UsesMaster && !o.isOnOneNode()
+	isClusterWide := o.leavesNodeToRules(name)
 	// A local restart does not stop a process that it is not allowed to start again.
 	isPlainStop := !a.startsProcess && !(a.precedesStart && o.request.IsLocal)
 	mayFollow := a.followsProcess && !a.isConfined && !o.isOnOneNode()
@@ -40,7 +47,7 @@ func (o *operation) routeOf(a action, name string) route {
 	case !isManaged, o.isOnOneNode() && isPlainStop:
 	case a.startsProcess && len(movedTo) > 0:
 		r.rejection = "meanwhile started on " + strings.Join(movedTo, ", ")
-	case isClusterWide && len(l.Running) == 1 && o.request.IsServerArbitrary:
+	case isClusterWide && len(l.Running) == 1 && (o.request.IsServerArbitrary || o.isInNamedApplication(name)):
 		r.node = l.Running[0]
 	case isClusterWide && len(l.Running) == 0 && a.startsProcess && l.Doubt == "":
 		r.viaMaster = true
@@ -63,13 +70,39 @@ func (o *operation) routeOf(a action, name string) route {
 		if !o.request.IsLocal {
 			r.rejection += "; try again later, or choose a node with --nodes"
 		}
-	case a.followsStop && !o.isOnOneNode() && l.NeedsPlacement && len(a.args) == 0:
-		r.viaMaster = true
 	case a.followsLastNode && !o.isOnOneNode() && l.Last != here:
 		r.node = l.Last
 	}
 	if a.startsProcess && o.isUnnamedJob(name) { // The start only resumes a schedule, so it makes no second copy.
 		return route{name: name, node: r.node}
+	}
+	if o.obeysRules(a, l) && r.rejection == "" && !r.viaMaster {
+		return r.applyRules(l, a.followsStop)
+	}
+	return r
+}
+
+// leavesNodeToRules reports whether the rules choose the node for a process or a group even if they allow the server.
+// They do if the server is an arbitrary node, or if the user has named the whole application.
+func (o *operation) leavesNodeToRules(name string) bool {
+	return (o.request.UsesMaster || o.isInNamedApplication(name)) && !o.isOnOneNode()
+}
+
+// obeysRules reports whether the rules apply to an action on a process. A start on chosen nodes, of "all" or with extra
+// arguments has the meaning that it has in Supervisor.
+func (o *operation) obeysRules(a action, l Location) bool {
+	return a.startsProcess && l.IsRuled && !o.isOnOneNode() && !a.isConfined && len(a.args) == 0
+}
+
+// applyRules returns the route of a start that obeys the rules. A restart keeps a running process on its node.
+func (r route) applyRules(l Location, isRestart bool) route {
+	node := cmp.Or(r.node, l.Server)
+	switch {
+	case len(l.Running) > 0 && !isRestart:
+	case len(l.Running) == 0 && slices.Contains(l.Forbidden, node):
+		return route{name: r.name, viaMaster: true}
+	default:
+		r.needsSteps = slices.Contains(l.Unprepared, node)
 	}
 	return r
 }
@@ -78,20 +111,38 @@ func (o *operation) routeOf(a action, name string) route {
 func (o *operation) announceRoute(a action, r route) {
 	l, _ := o.locations.Find(r.name)
 	switch {
-	case o.node != "":
+	case o.node != "", r.viaMaster:
 	case r.node != "" && len(l.Running) == 0:
 		o.advisef("%s ran last on %s", r.name, r.node)
 	case a.followsStop: // The stop half of the restart has already named the node.
 	case r.node != "":
 		o.advisef("%s runs on %s", r.name, r.node)
+	case a.startsProcess && !l.IsRuled && len(l.Running) == 0 && slices.Contains(l.Forbidden, l.Server):
+		o.notef("warning: the rules do not allow %s on %s, but they do not apply during a conflict", r.name, l.Server)
 	case len(l.Running) > 1:
 		o.advisef("%s runs on %s; this command acts only on %s", r.name, strings.Join(l.Running, ", "), l.Server)
 	}
 }
 
-// callRoute performs an action on one process, and returns its result code as a fault. An unreachable node
-// counts as a failure of only this process, so that a restart still starts the other processes again.
-func (o *operation) callRoute(ctx context.Context, a action, r route) (rpc.Fault, error) {
+// routeResult is the result of an action on one process.
+type routeResult struct {
+	rpc.Fault
+	// note has what the status cannot say, such as the node that the rules have chosen. It may be "".
+	note string
+}
+
+// callRoute performs an action on one process. An unreachable node counts as a failure of only this process, so that a
+// restart still starts the other processes again.
+func (o *operation) callRoute(ctx context.Context, a action, r route) (routeResult, error) {
+	if l, _ := o.locations.Find(r.name); l.IsRuled && !l.IsJob && (r.viaMaster || r.needsSteps) {
+		return o.startByRules(ctx, r)
+	}
+	fault, err := o.callMethod(ctx, a, r)
+	return routeResult{Fault: fault}, err
+}
+
+// callMethod is like callRoute for the methods of Supervisor and Supvisors.
+func (o *operation) callMethod(ctx context.Context, a action, r route) (rpc.Fault, error) {
 	var err error
 	success := rpc.Fault{Code: rpc.Success}
 	if a.startsProcess && o.isUnnamedJob(r.name) {
@@ -132,7 +183,7 @@ func (o *operation) resumeJob(ctx context.Context, r route) (description string,
 	return description, err
 }
 
-// startThroughMaster asks the Master to start a managed process, with the starting strategy of its application.
+// startThroughMaster is like startByRules for a job, and for a server whose locations are not ruled.
 func (o *operation) startThroughMaster(ctx context.Context, name string) error {
 	var rules struct {
 		Strategy string `xmlrpc:"starting_strategy"`
@@ -158,15 +209,16 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 	a.isConfined = isAll
 	var special []route
 	for _, name := range o.locations.Names(func(l Location) bool { return Selects(word, shortName(l.Group, l.Name)) }) {
-		if r := o.routeOf(a, name); r.node != o.node || r.rejection != "" || r.viaMaster {
+		if r := o.routeOf(a, name); !r.isPlain(o.node) {
 			special = append(special, r)
 		} else {
 			o.announceRoute(a, r)
 		}
 	}
 	hasReplicas := o.replicas.Has(word)
-	isPlain := len(special) == 0 && !hasReplicas && !o.isLimited(a)
-	if isPlain && !o.followsSequence(a, word) {
+	isPlain := len(special) == 0 && !hasReplicas && !o.isLimited(a) && !o.isInNamedApplication(word)
+	followsSequence := o.followsSequence(a, word)
+	if isPlain && !followsSequence {
 		return nil, nil
 	}
 	if isAll && !a.startsProcess && !hasReplicas {
@@ -184,21 +236,35 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 		return nil, nil
 	}
 	// The replicas have stopped already, and the method for the group keeps the stop order of the other processes.
-	if len(special) == 0 && len(local) > 0 && a.groupMethod == stopAction.groupMethod && !a.precedesStart {
+	isPlainStop := a.groupMethod == stopAction.groupMethod && !a.precedesStart && !followsSequence
+	if len(special) == 0 && len(local) > 0 && isPlainStop {
 		return nil, nil
 	}
 	routes := []route{}
 	for _, name := range local {
 		routes = append(routes, o.routeOf(a, name))
 	}
-	for _, r := range special {
-		if !isAll && !slices.Contains(local, r.name) {
+	for _, name := range o.locations.Names(func(l Location) bool { return l.Group == process.ParseNamespec(word).Group }) {
+		if r := o.routeOf(a, name); !isAll && !slices.Contains(local, name) && o.selectsRemotely(a, r, len(local) > 0) {
 			routes = append(routes, r)
 		}
 	}
 	routes = slices.DeleteFunc(routes, func(r route) bool { return o.isLeftOut(a, r.name) })
 	slices.SortStableFunc(routes, func(x, y route) int { return cmp.Compare(o.sequenceOf(x), o.sequenceOf(y)) })
 	return routes, nil
+}
+
+// selectsRemotely reports whether "group:*" selects a process that the node of the operation lacks. As in Supervisor, a
+// start of a group that the node has does not reach a stopped process of another node, unless it is part of a sequence
+// that restarts.
+func (o *operation) selectsRemotely(a action, r route, hasGroup bool) bool {
+	switch {
+	case o.isInNamedApplication(r.name) && !o.isOnOneNode():
+		return true
+	case r.viaMaster:
+		return !hasGroup || o.request.UsesMaster || a.followsStop && o.sequenceOf(r) > 0
+	}
+	return !r.isPlain(o.node)
 }
 
 func (o *operation) sequenceOf(r route) int { return o.locations[r.name].StartSequence }
@@ -233,7 +299,7 @@ func (o *operation) actOnRoutes(ctx context.Context, a action, routes []route) e
 
 // actInParallel performs an action on all routes concurrently, and reports the results in order.
 func (o *operation) actInParallel(ctx context.Context, a action, routes []route) error {
-	results := make([]rpc.Fault, len(routes))
+	results := make([]routeResult, len(routes))
 	errs := make([]error, len(routes))
 	InParallel(len(routes), func(i int) { results[i], errs[i] = o.callRoute(ctx, a, routes[i]) })
 	for i, r := range routes {
@@ -246,7 +312,7 @@ func (o *operation) actInParallel(ctx context.Context, a action, routes []route)
 
 // reportMember reports the result for one of many processes. Like Supervisor's methods for many processes, it omits a
 // process that was already started or stopped.
-func (o *operation) reportMember(a action, r route, result rpc.Fault) {
+func (o *operation) reportMember(a action, r route, result routeResult) {
 	if result.Code == rpc.NotRunning || result.Code == rpc.AlreadyStarted {
 		return
 	}
@@ -254,4 +320,11 @@ func (o *operation) reportMember(a action, r route, result rpc.Fault) {
 		o.announceRoute(a, r)
 	}
 	o.report(a, r.name, result.Code, result.Text)
+	o.reportNote(r.name, result)
+}
+
+func (o *operation) reportNote(name string, result routeResult) {
+	if result.note != "" {
+		o.notef("%s: %s", name, result.note)
+	}
 }

@@ -5,6 +5,48 @@ import (
 	"testing"
 )
 
+func TestStartObeysRules(t *testing.T) {
+	_, restartAction := restartActions()
+	startAll := startAction
+	startAll.isConfined = true
+	n1, n2 := []string{"n1"}, []string{"n2"}
+	for _, tt := range []struct {
+		name       string
+		action     action
+		where      Location
+		chosen     string // chosen is the value of --nodes.
+		inConflict bool
+		want       route
+	}{
+		{name: "an allowed server", action: startAction, where: Location{Last: "n2"}},
+		{name: "a forbidden server", action: startAction, where: Location{Forbidden: n1}, want: route{viaMaster: true}},
+		{name: "a lapsed step", action: startAction, where: Location{Unprepared: n1}, want: route{needsSteps: true}},
+		{name: "a step of another host", action: startAction, where: Location{Unprepared: n2}},
+		{name: "a chosen node", action: startAction, where: Location{Forbidden: n1}, chosen: "n1", want: route{node: "n1"}},
+		{name: "start all", action: startAll, where: Location{Forbidden: n1}},
+		{name: "a conflict", action: startAction, where: Location{Forbidden: n1}, inConflict: true},
+		{name: "a restart keeps a forced node", action: restartAction, where: Location{Running: n1, Forbidden: n1}},
+		{
+			name: "a restart leaves a forbidden last node", action: restartAction,
+			where: Location{Last: "n2", Forbidden: n2}, want: route{viaMaster: true},
+		},
+		{
+			name: "a restart obeys the steps of its node", action: restartAction,
+			where: Location{Running: n2, Unprepared: n2}, want: route{node: "n2", needsSteps: true},
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			tt.where.Server = "n1"
+			tt.where.IsRuled = !tt.inConflict
+			tt.want.name = "db"
+			o := &operation{node: tt.chosen, locations: Locations{"db": tt.where}}
+			if got := o.routeOf(tt.action, "db"); got != tt.want {
+				t.Errorf("got %+v, want %+v", got, tt.want)
+			}
+		})
+	}
+}
+
 func TestRouteOf(t *testing.T) {
 	_, restartAction := restartActions()
 	restartAll := restartAction

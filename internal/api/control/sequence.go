@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -13,18 +14,19 @@ import (
 // order, and whether a failure halts the later starts.
 
 // followsSequence reports whether the cluster decides in which order an action handles the selected processes. The
-// cluster does so for both halves of a restart, and for a start whose node the Master chooses. Any other start keeps
-// the meaning that it has in Supervisor.
+// cluster does so for both halves of a restart, for a start that obeys the rules, and for the start and the stop of an
+// application that the user has named.
 func (o *operation) followsSequence(a action, word string) bool {
-	isPlacedStart := a.startsProcess && o.request.UsesMaster && !o.isOnOneNode()
-	isOrdered := a.precedesStart || a.followsStop || isPlacedStart
-	if word == "all" || !isOrdered {
-		return false
+	isWhole := o.isInNamedApplication(word) && (a.startsProcess || a.verb == ops.Stop && !o.isOnOneNode())
+	isPlacedStart := a.startsProcess && o.leavesNodeToRules(word)
+	isAlwaysOrdered := a.precedesStart || a.followsStop || isPlacedStart || isWhole
+	isUnordered := func(name string) bool {
+		l := o.locations[name]
+		// In a conflict, a command acts on one copy, whereas the cluster would act on all of them.
+		return !l.IsSequenced || len(l.Running) > 1 || !isAlwaysOrdered && !o.obeysRules(a, l)
 	}
 	names := o.locations.Names(func(l Location) bool { return Selects(word, shortName(l.Group, l.Name)) })
-	// In a conflict, a command acts on one copy, whereas the cluster would act on all of them.
-	isUnordered := func(name string) bool { return !o.locations[name].IsSequenced || len(o.locations[name].Running) > 1 }
-	return len(names) > 0 && !slices.ContainsFunc(names, isUnordered)
+	return word != "all" && len(names) > 0 && !slices.ContainsFunc(names, isUnordered)
 }
 
 // actInSequence is like actOnRoutes for a group that satisfies followsSequence.
@@ -62,7 +64,9 @@ func (o *operation) isOrderedByCluster(r route) bool {
 // its first half sends one request for both halves. The cluster then completes the restart even if the server is
 // upgraded or lost.
 func (o *operation) requestSequence(ctx context.Context, a action, word string, routes []route) ([]ops.Event, error) {
-	request := ops.SequenceRequest{Verb: a.verb, Completes: a.startsProcess && !a.followsStop}
+	// As in Supervisor, "group:*" on a node selects its finished steps too.
+	skipsFinishedSteps := o.request.UsesMaster || o.isInNamedApplication(word)
+	request := ops.SequenceRequest{Verb: a.verb, Completes: a.startsProcess && !a.followsStop && skipsFinishedSteps}
 	if a.precedesStart && len(o.request.Names) == 1 && !o.replicas.Has(word) {
 		_, starting := restartActions()
 		starts, err := o.planRoutes(ctx, starting, word)
@@ -75,10 +79,10 @@ func (o *operation) requestSequence(ctx context.Context, a action, word string, 
 	for _, r := range routes {
 		l, _ := o.locations.Find(r.name)
 		node := cmp.Or(r.node, l.Server)
-		if r.viaMaster {
+		if r.viaMaster || a.verb == ops.Stop && !a.precedesStart {
 			node = ""
 		}
-		isNeedlessStop := request.Verb == ops.Stop && !slices.Contains(l.Running, node)
+		isNeedlessStop := request.Verb == ops.Stop && a.precedesStart && !slices.Contains(l.Running, node)
 		if o.isOrderedByCluster(r) && !isNeedlessStop {
 			request.Names = append(request.Names, r.name)
 			request.Nodes = append(request.Nodes, node)
@@ -104,9 +108,9 @@ func (o *operation) sendSequence(ctx context.Context, request ops.SequenceReques
 
 // reportSequence reports those results of a sequence that belong to an action.
 func (o *operation) reportSequence(a action, routes []route, events []ops.Event) {
-	nodes := map[string]string{}
+	byName := map[string]route{}
 	for _, r := range routes {
-		nodes[r.name] = r.node
+		byName[r.name] = r
 	}
 	for _, e := range events {
 		switch {
@@ -114,7 +118,47 @@ func (o *operation) reportSequence(a action, routes []route, events []ops.Event)
 		case e.Kind == ops.EventNote:
 			o.emit(e)
 		default:
-			o.reportMember(a, route{name: e.Name, node: nodes[e.Name]}, *e.Fault())
+			r := byName[e.Name]
+			r.name = e.Name
+			o.reportMember(a, r, newRouteResult(r, e))
 		}
 	}
+}
+
+// newRouteResult converts the result of a stop or a start in a sequence.
+func newRouteResult(r route, e ops.Event) routeResult {
+	result := routeResult{Fault: *e.Fault()}
+	if r.viaMaster && e.Node != "" {
+		result.note = "the rules have placed it on " + e.Node
+	}
+	return result
+}
+
+// startByRules asks the cluster to start one process after the steps that are tied to its host.
+func (o *operation) startByRules(ctx context.Context, r route) (routeResult, error) {
+	l, _ := o.locations.Find(r.name)
+	request := ops.SequenceRequest{Verb: ops.Start, Names: []string{r.name}, IsSingle: true}
+	if !r.viaMaster {
+		request.Nodes = []string{cmp.Or(r.node, l.Server)}
+	}
+	var events []ops.Event
+	switch err := o.runner.Call(ctx, "", ops.SequenceMethod, &events, request); faultCode(err) {
+	case 0:
+		if err != nil {
+			return routeResult{}, err
+		}
+	case rpc.BadName, rpc.Forbidden:
+		return routeResult{Fault: *rpc.AsFault(err)}, nil
+	default: // The result of a start has only Supervisor's codes.
+		return routeResult{Fault: *rpc.NewFault(rpc.Failed, faultReason(err))}, nil
+	}
+	if len(events) == 0 {
+		return routeResult{}, errors.New(ops.SequenceMethod + " has returned no result for " + r.name)
+	}
+	result := newRouteResult(r, events[0])
+	// Outside a terminal, the client omits the hint of a result, but a refusal by the rules must name its reason.
+	if _, hint := ops.CutHint(result.Text); result.Code == rpc.AbnormalTermination && hint != "" {
+		result.Text, result.note = "", hint
+	}
+	return result, nil
 }

@@ -1,7 +1,7 @@
 package ops
 
 // SequenceMethod takes a [SequenceRequest], and returns an [Event] for each stop and each start. A note follows
-// if the sequence has halted.
+// if the sequence has halted. The Node of a successful start is the nick of the node that runs the process.
 const SequenceMethod = "ops.run_sequence"
 
 // SequenceRequest asks the cluster to stop, start or restart processes of one application in the order of its rules.
@@ -15,4 +15,25 @@ type SequenceRequest struct {
 	Strategy string `xmlrpc:"strategy,omitempty"`
 	// Completes keeps a start from repeating the finished steps of a partly running application.
 	Completes bool `xmlrpc:"complete,omitempty"`
+	// IsSingle makes a start obey only the steps that are tied to the host of each process.
+	IsSingle bool `xmlrpc:"single,omitempty"`
+}
+
+// AwaitSequenceMethod takes the name of an application, and returns a [SequenceResult] when its start sequence has ended.
+const AwaitSequenceMethod = "ops.await_sequence"
+
+// SequenceResult says how the start sequence of an application has ended.
+type SequenceResult struct {
+	// Failures lists the required processes that are neither ready nor finished, in start order.
+	Failures []SequenceFailure `xmlrpc:"failures"`
+	// IsUp is true if any process of the sequence is starting or running.
+	IsUp bool `xmlrpc:"up"`
+	// IsFinished is true if all processes of the sequence have exited as expected.
+	IsFinished bool `xmlrpc:"finished"`
+}
+
+// SequenceFailure says why a required process is down.
+type SequenceFailure struct {
+	Name   string `xmlrpc:"name"`
+	Reason string `xmlrpc:"reason"`
 }

@@ -3,11 +3,49 @@ package plan
 import (
 	"cmp"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Decide returns the verdicts for all applications that have a ticket or lack a process, in start order. [AtRest] gives
 // the verdict for a process of any other application. The verdicts point into c, which Decide does not modify.
-func Decide(c *Cluster) []Verdict {
+func Decide(c *Cluster) (verdicts []Verdict) {
+	visitApplications(c, func(s *scope) {
+		for i := range s.entries {
+			s.entries[i].verdict.Process = s.entries[i].Process
+			verdicts = append(verdicts, s.entries[i].verdict)
+		}
+	})
+	return verdicts
+}
+
+// FindObstacles returns, by process, the nodes on which a user's start of that process alone would have to run a step,
+// wait for one, or be refused. It examines the nodes whose IDs nodesOf returns.
+func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Namespec][]Obstacle {
+	obstacles := map[process.Namespec][]Obstacle{}
+	visitApplications(c, func(s *scope) {
+		if len(s.entries) == 0 {
+			s.loadEntries()
+		}
+		for _, p := range s.app.Processes {
+			ticket := &Ticket{Kind: Single}
+			trial := &entry{Process: p, ticket: ticket, traits: ticket.traits(), position: ticket.Position(p.Sequence)}
+			steps := s.listTiedSteps(trial)
+			if len(steps) == 0 {
+				continue
+			}
+			for _, id := range nodesOf(p) {
+				if obstacle, _ := s.checkHost(trial, s.nodes[id], steps); obstacle.Reason != None {
+					obstacles[p.Name] = append(obstacles[p.Name], obstacle)
+				}
+			}
+		}
+	})
+	return obstacles
+}
+
+// visitApplications decides about each application in start order, and passes it to visit.
+func visitApplications(c *Cluster, visit func(*scope)) {
 	d := &decision{Cluster: c, nodes: make(map[string]*Node, len(c.Nodes)), queues: findQueueHeads(c.Applications)}
 	for i := range c.Nodes {
 		d.nodes[c.Nodes[i].ID] = &c.Nodes[i]
@@ -16,21 +54,16 @@ func Decide(c *Cluster) []Verdict {
 	for i := range c.Applications {
 		apps[i] = &c.Applications[i]
 	}
-	var verdicts []Verdict
 	for _, level := range groupByPosition(apps, func(a *Application) int { return Position(a.Sequence) }) {
 		// Applications with the same start_sequence do not wait for each other.
 		next := d.earlier
 		for _, app := range level {
 			s := d.decideApplication(app)
 			next.add(s)
-			for i := range s.entries {
-				s.entries[i].verdict.Process = s.entries[i].Process
-				verdicts = append(verdicts, s.entries[i].verdict)
-			}
+			visit(s)
 		}
 		d.earlier = next
 	}
-	return verdicts
 }
 
 // AtRest returns the verdict for a process that has no ticket, as far as it follows from that process alone.
@@ -102,17 +135,10 @@ func (d *decision) decideApplication(app *Application) *scope {
 	if len(app.Tickets) == 0 && !slices.ContainsFunc(app.Processes, (*Process).isMissing) {
 		return s
 	}
-	s.entries = listEntries(app)
-	groups := groupByPosition(s.entries, func(e entry) int { return e.position })
-	s.isUp = slices.ContainsFunc(app.Processes, (*Process).isUp)
-	s.home = s.findHome()
+	groups := s.loadEntries()
 	s.isKeptDown = s.isKeptDownByStrategy()
 	for i := range s.entries {
-		e := &s.entries[i]
-		if e.IsStep {
-			s.steps = append(s.steps, e)
-		}
-		if e.ticket != nil {
+		if e := &s.entries[i]; e.ticket != nil {
 			e.verdict = s.admit(e)
 		}
 	}
@@ -131,6 +157,20 @@ func (d *decision) decideApplication(app *Application) *scope {
 		}
 	}
 	return s
+}
+
+// loadEntries sets the fields entries, steps, isUp and home. It returns the entries, grouped by position.
+func (s *scope) loadEntries() [][]entry {
+	s.entries = listEntries(s.app)
+	groups := groupByPosition(s.entries, func(e entry) int { return e.position })
+	for i := range s.entries {
+		if e := &s.entries[i]; e.IsStep {
+			s.steps = append(s.steps, e)
+		}
+	}
+	s.isUp = slices.ContainsFunc(s.app.Processes, (*Process).isUp)
+	s.home = s.findHome()
+	return groups
 }
 
 // judgeTicket returns the verdict for a ticket that has passed admit.

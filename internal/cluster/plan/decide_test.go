@@ -115,6 +115,24 @@ func TestFailedTiedStepRefusesUsersStart(t *testing.T) {
 	w.want(t, db, outcome{Withdraw, StepFailed, mount})
 }
 
+func TestStartOutOfOrderObeysOnlyTiedSteps(t *testing.T) {
+	w := newWorld()
+	w.app("shop").Sequence = 1
+	migrate, web := w.step("shop:migrate", 2).runs("n1"), w.service("shop:web", 3)
+	w.issue(migrate, Whole).IsUnderWay = true
+	ticket := w.issue(web, Single)
+	w.want(t, web, outcome{Wait, AwaitsEarlier, migrate})
+	ticket.IsOutOfOrder = true
+	w.want(t, web, starts)
+
+	mount := w.step("shop:mount", 1, "n2").succeeded()
+	obstacles := FindObstacles(&w.Cluster, func(p *Process) []string { return p.Nodes })
+	want := Obstacle{Node: &w.Nodes[1], Reason: NeedsStep, Step: mount, stepNode: &w.Nodes[1]}
+	if got := obstacles[web.Name]; len(got) != 1 || got[0] != want {
+		t.Errorf("got the obstacles %+v, want only the mount on n2", got)
+	}
+}
+
 func TestRemedyNamesNodeOfStep(t *testing.T) {
 	w := newWorld()
 	w.Nodes[1].Host = w.Nodes[0].Host

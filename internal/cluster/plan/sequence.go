@@ -102,6 +102,9 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 
 // checkOrder makes a ticket wait for the earlier processes of its application.
 func (b *predecessors) checkOrder(e *entry) Verdict {
+	if e.ticket.IsOutOfOrder {
+		return Verdict{}
+	}
 	blocker := b.ticket
 	// A repair must not wait for an earlier ticket that in turn waits for another application.
 	if e.traits.lane == repairLane || e.ticket.Kind == Single {

@@ -23,6 +23,8 @@ type Ticket struct {
 	// IsResumed is true if the ticket continues a sequence that was begun elsewhere: by a lost node, by a former Master
 	// or by an earlier request.
 	IsResumed bool `json:"resumed,omitempty"`
+	// IsOutOfOrder is true if the ticket waits for no earlier process of its application, apart from tied steps.
+	IsOutOfOrder bool `json:"out_of_order,omitempty"`
 	// OverridesStop and OverridesFreeze are true if the ticket applies in spite of an earlier stop or freeze.
 	OverridesStop   bool `json:"overrides_stop,omitempty"`
 	OverridesFreeze bool `json:"overrides_freeze,omitempty"`

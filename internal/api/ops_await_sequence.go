@@ -1,0 +1,81 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// reportDelay is how long this node waits for the report of a start that another node may already have carried out.
+const reportDelay = time.Second
+
+func (o *operations) awaitSequenceMethod() rpc.Method {
+	return rpc.Method{
+		Name:   ops.AwaitSequenceMethod,
+		Doc:    "Wait until no node is running the start sequence of a managed application, and return its result.",
+		Access: rpc.Read,
+		Params: []rpc.Param{applicationParam},
+		Result: rpc.Result{Kind: rpc.Struct, Doc: "the result of the sequence", Type: ops.SequenceResult{}},
+		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+			progress, err := o.awaitSequence(ctx, a.String(0))
+			if err != nil {
+				return nil, err
+			}
+			result := ops.SequenceResult{IsUp: progress.IsUp, IsFinished: progress.IsFinished, Failures: []ops.SequenceFailure{}}
+			for _, f := range progress.Failures {
+				result.Failures = append(result.Failures, ops.SequenceFailure{Name: f.Process.String(), Reason: f.Reason})
+			}
+			return result, nil
+		},
+	}
+}
+
+// awaitSequence returns the final progress of the start sequence of an application.
+func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.SequenceProgress, error) {
+	watch := o.scheduler.Watch(1)
+	defer watch.Close()
+	// expired is nil unless the only explanation for a stopped process may be that its report is still on its way.
+	var expired <-chan struct{}
+	var progress cluster.SequenceProgress
+	for {
+		select {
+		case <-ctx.Done():
+			return progress, context.Cause(ctx)
+		case <-expired:
+			return progress, nil
+		case view := <-watch.C:
+			var err error
+			progress, err = readSequenceProgress(view, name)
+			switch {
+			case err != nil:
+				return progress, err
+			case progress.IsUnderWay:
+				expired = nil
+			case len(progress.Failures) == 0 || progress.Failures[0].Status == cluster.SequenceFailed:
+				return progress, nil
+			case expired == nil:
+				delay, cancel := transit.WithTimeout(context.WithoutCancel(ctx), reportDelay)
+				defer cancel()
+				expired = delay.Done()
+			}
+		}
+	}
+}
+
+func readSequenceProgress(view *cluster.View, name string) (cluster.SequenceProgress, error) {
+	if err := view.CheckRequest(cluster.RunSequence{}); err != nil {
+		return cluster.SequenceProgress{}, err
+	}
+	switch app := view.Application(name); {
+	case app == nil:
+		return cluster.SequenceProgress{}, rpc.NewFault(rpc.BadName, name)
+	case !app.HasStartSequence():
+		return cluster.SequenceProgress{}, rpc.NewFault(rpc.NotApplicable, name+" has no start sequence")
+	default:
+		return view.SequenceProgress(app), nil
+	}
+}

@@ -1,0 +1,76 @@
+package ctl
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Supvisors' methods succeed if any process of the application runs afterwards. The commands start_application and
+// restart_application instead succeed if the start sequence has ended without the failure of a required program, and
+// the application runs or has finished its work.
+
+// startApplication starts or restarts one application.
+func (c *control) startApplication(ctx context.Context, in *invocation, name string) error {
+	var reply any
+	refusal := c.call(ctx, in.method, &reply, in.strategy, name)
+	printReply := func() error {
+		if refusal != nil {
+			return c.reportStartFault(ctx, name, refusal)
+		}
+		return c.printCallResult(name+" "+in.resultPrefix, reply)
+	}
+	if !maySucceedDespite(in, refusal) {
+		return printReply()
+	}
+	var result ops.SequenceResult
+	if err := c.call(ctx, ops.AwaitSequenceMethod, &result, name); err != nil {
+		// The reply is the whole result if the application has no start sequence, or if the server lacks the method.
+		isComplete := refusal != nil || isFault(err, rpc.NotApplicable) || isFault(err, rpc.UnknownMethod)
+		if printErr := printReply(); printErr != nil || isComplete {
+			return printErr
+		}
+		return c.reportFault(name, err)
+	}
+	var err error
+	hasSucceeded := isStarted(result, refusal)
+	switch {
+	case !hasSucceeded:
+		err = printReply()
+	case isFault(refusal, rpc.AlreadyStarted): // Supervisor's start also prints such an error with the status 0.
+		c.printDiagnostic("%s: ERROR (%s)", name, rpc.AsFault(refusal).Text)
+	default:
+		err = c.printCallResult(name+" "+in.resultPrefix, true)
+	}
+	for _, f := range result.Failures {
+		c.failOnStderr(exitGeneric, "%s: ERROR (the program is required, and %s)", f.Name, f.Reason)
+	}
+	switch {
+	case len(result.Failures) > 0:
+		c.advice.recordFailedStart(result.Failures[0].Name)
+	case !hasSucceeded && refusal == nil:
+		c.failOnStderr(exitGeneric, "%s: ERROR (no program of its start sequence is running)", name)
+	}
+	return err
+}
+
+// maySucceedDespite reports whether the result of the sequence decides the exit status. refusal is the error of the
+// command's method, or nil. The state DISTRIBUTION refuses a start for as long as the Master's own sequences last.
+func maySucceedDespite(in *invocation, refusal error) bool {
+	mayBeStarting := in.name == "start_application" && isFault(refusal, rpc.BadSupvisorsState)
+	return refusal == nil || mayBeStarting || isFault(refusal, rpc.AlreadyStarted) || isFault(refusal, rpc.NotRunning)
+}
+
+// isStarted reports whether an application is in the state that the command has asked for.
+func isStarted(result ops.SequenceResult, refusal error) bool {
+	switch {
+	case len(result.Failures) > 0:
+		return false
+	case isFault(refusal, rpc.NotRunning):
+		return result.IsFinished
+	case isFault(refusal, rpc.BadSupvisorsState): // Finished steps would be those of an earlier start.
+		return result.IsUp
+	}
+	return result.IsUp || result.IsFinished
+}
