@@ -212,6 +212,9 @@ type ProcessInfo struct {
 	Origin Origin `json:"origin,omitempty"`
 
 	RunPolicy RunPolicy `json:"run_policy,omitempty"`
+	// LacksAutostart is true if RunPolicy is RunAlways although the program has autostart=false. Releases up to 0.5 do
+	// not send it.
+	LacksAutostart bool `json:"lacks_autostart,omitempty"`
 
 	// IsReplica is true for a process of a program with replicas. Replica is zero otherwise.
 	IsReplica bool          `json:"is_replica,omitempty"`

@@ -79,6 +79,7 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		EndsWithNode:   p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
 	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
+	info.LacksAutostart = info.RunPolicy == cluster.RunAlways && !p.Spec.Autostart
 	info.FatalRetries = p.Info.FatalRetries
 	info.Outcome = p.Info.Outcome
 	info.IsRejoining = p.Info.IsRejoining
