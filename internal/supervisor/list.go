@@ -111,6 +111,15 @@ func (s *Supervisor) StopList(ctx context.Context, list []Process) error {
 	return err
 }
 
+// ExpectStarts sets whether the processes show as restarting while they are STOPPING or STOPPED, also on other nodes.
+func (s *Supervisor) ExpectStarts(list []Process, on bool) {
+	for _, p := range list {
+		if m, err := s.current.Load().find(p.Spec.Namespec()); err == nil {
+			m.ExpectStart(on)
+		}
+	}
+}
+
 // StopForHost stops all processes before the host shuts down, in reverse start order and one priority level at
 // a time. The stops are not recorded as desired state, because no user asked for the processes to stay stopped.
 func (s *Supervisor) StopForHost(ctx context.Context) error {

@@ -73,10 +73,7 @@ func (u *updater) restartStaleGroups(ctx context.Context, force bool) error {
 	var failed []error
 	for _, name := range names {
 		err := u.updateGroup(ctx, name, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
-			if before := filterProcesses(g.Processes, isRunning); len(before) > 0 {
-				return u.d.restart(ctx, op, name, wholeApp)
-			}
-			return nil
+			return u.restartForNewKey(ctx, op, g.Name)
 		})
 		// Only a locked group is retried. A process that failed to start would fail again.
 		if !u.pending[name] {
@@ -88,6 +85,18 @@ func (u *updater) restartStaleGroups(ctx context.Context, force bool) error {
 		failed = append(failed, err)
 	}
 	return errors.Join(failed...)
+}
+
+// restartForNewKey restarts the running processes of a group. Unlike a client's restart, it starts no other process.
+func (u *updater) restartForNewKey(ctx context.Context, op *operation, name string) error {
+	d := u.d
+	g, _ := d.sup.Group(name) // A group that was removed in the meantime has no processes.
+	running := filterProcesses(d.withoutTasks(g.Processes), isRunning)
+	if len(running) == 0 {
+		return nil
+	}
+	d.reportRestart(name)
+	return d.restartRunning(ctx, op, d.findSequence(name, wholeApp), running, nil)
 }
 
 // errCancelled is the error for a group that is skipped because the update was canceled.

@@ -76,11 +76,15 @@ func (d *Device) startSome(
 		if err != nil {
 			return err
 		}
+		seq := d.findSequence(g.Name, wanted)
+		list = slices.DeleteFunc(list, seq.keepsForUsers)
+		missing := seq.listMissing()
 		here, elsewhere := d.splitByLocation(filterProcesses(list, func(p supervisor.Process) bool { return !isUp(p) }))
-		if len(elsewhere) == len(list) && len(elsewhere) > 0 {
+		if len(elsewhere) == len(list) && len(elsewhere) > 0 && len(missing) == 0 {
 			return &device.BadRequest{Text: g.Name + " runs on " + joinNodeNames(elsewhere)}
 		}
-		err = d.startSelected(wanted.forStart(ctx), wanted, cluster.SequenceComplete, here)
+		err = d.startSelected(wanted.forStart(ctx), seq, cluster.SequenceComplete, here, missing)
+		_, elsewhere = d.splitByLocation(list) // The rules may have placed some of them on other nodes.
 		started = d.containers(g.Name, elsewhere)
 		return err
 	}); err != nil {
@@ -136,8 +140,9 @@ func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted
 	})
 }
 
-// restart restarts the selected processes that are running. If none is running, it starts those with autostart,
-// or all selected processes if none has autostart.
+// restart restarts the selected processes that are running. If none is running, it starts those with autostart, or
+// all selected processes if none has autostart. For a whole application, it also starts the missing members of the
+// start sequence, and no stopped process that the rules keep for users.
 func (d *Device) restart(ctx context.Context, op *operation, name string, wanted selection) error {
 	g, err := d.sup.Group(name)
 	if err != nil {
@@ -147,23 +152,45 @@ func (d *Device) restart(ctx context.Context, op *operation, name string, wanted
 	if err != nil {
 		return err
 	}
-	d.report(Note{Code: Restarting, App: name, Text: "application " + name + " is restarted"})
-	before := filterProcesses(list, isRunning)
-	ctx, done := supervisor.ForRestart(ctx)
-	defer done()
-	err = d.sup.StopList(ctx, before)
-	op.unlock()
-	if err != nil || len(before) > 0 {
-		return errors.Join(err, d.startSelected(ctx, wanted, cluster.SequenceStart, d.stillDown(before)))
+	seq := d.findSequence(name, wanted)
+	missing := seq.listMissing()
+	d.reportRestart(name)
+	if running := filterProcesses(list, isRunning); len(running) > 0 {
+		return d.restartRunning(ctx, op, seq, running, missing)
 	}
+	op.unlock()
+	list = slices.DeleteFunc(list, seq.keepsForUsers)
 	if auto := filterProcesses(list, func(p supervisor.Process) bool { return p.Spec.Autostart }); len(auto) > 0 {
 		list = auto
 	}
 	here, elsewhere := d.splitByLocation(list)
-	if len(here) == 0 && len(elsewhere) > 0 {
+	if len(here)+len(missing) == 0 && len(elsewhere) > 0 {
 		return &device.BadRequest{Text: name + " runs on " + joinNodeNames(elsewhere)}
 	}
-	return d.startSelected(ctx, wanted, cluster.SequenceComplete, here)
+	return d.startSelected(ctx, seq, cluster.SequenceComplete, seq.withoutMembersOfOtherNodes(here), missing)
+}
+
+func (d *Device) reportRestart(name string) {
+	d.report(Note{Code: Restarting, App: name, Text: "application " + name + " is restarted"})
+}
+
+// restartRunning stops running processes of one application, and starts them again together with missing.
+func (d *Device) restartRunning(
+	ctx context.Context, op *operation, seq sequence, running []supervisor.Process, missing []cluster.SequenceTarget,
+) error {
+	ctx, done := supervisor.ForRestart(ctx)
+	defer done()
+	// Until the cluster has their tickets, a restart on another node could take these processes for missing ones.
+	ordered := filterProcesses(running, func(p supervisor.Process) bool { return seq.find(p) != nil })
+	d.sup.ExpectStarts(ordered, true)
+	err := d.sup.StopList(ctx, running)
+	op.unlock()
+	if err != nil {
+		missing = nil // A step must not run beside a process that has not stopped.
+	}
+	down := d.stillDown(running)
+	d.sup.ExpectStarts(ordered, false)
+	return errors.Join(err, d.startSelected(ctx, seq, cluster.SequenceStart, down, missing))
 }
 
 // containers returns the current container IDs of the processes of a group.

@@ -32,7 +32,8 @@ func (d *Device) isSingleJob(p *cluster.ProcessView) bool {
 	return program != nil && program.Options.IsJob && !program.Options.IsOnAllNodes
 }
 
-// Place implements device.Placer. The processes of a whole application start in the order of its rules.
+// Place implements device.Placer. The processes of a whole application start in the order of its rules, without those
+// that the rules keep for users.
 func (d *Device) Place(ctx context.Context, app, service string) error {
 	name, view, err := d.application(app)
 	if err != nil {
@@ -46,7 +47,7 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 		return skipsTasks && d.cluster.View().SkipsTask(p.Namespec)
 	})
 	isOrdered := service == "" && view.Rules.Managed && d.cluster.View().OrdersStartOf(name)
-	sequence := cluster.RunSequence{
+	request := cluster.RunSequence{
 		Mode:        cluster.SequenceComplete,
 		Application: name,
 		Strategy:    view.Rules.StartingStrategy,
@@ -56,8 +57,9 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 	for _, p := range candidates {
 		switch {
 		case len(p.Running) > 0, service != "" && p.Namespec.Process != service:
+		case service == "" && view.KeepsForUsers(p) && !p.HasAutostart():
 		case isOrdered && p.FollowsSequence():
-			sequence.Targets = append(sequence.Targets, cluster.SequenceTarget{Process: p.Namespec.Process})
+			request.Targets = append(request.Targets, cluster.SequenceTarget{Process: p.Namespec.Process})
 		case isOrdered && !p.IsReplica: // A job runs only if the client names it.
 		default:
 			stopped = append(stopped, p.Namespec.String())
@@ -78,8 +80,8 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 			})
 		})
 	}
-	if len(sequence.Targets) > 0 {
-		err = cluster.SequenceError(d.cluster.Ask(ctx, sequence))
+	if len(request.Targets) > 0 {
+		err = cluster.SequenceError(d.cluster.Ask(ctx, request))
 	}
 	all.Wait()
 	return errors.Join(append(failed, err)...)

@@ -35,6 +35,7 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 	}
 	return d.withLock(ctx, app, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
 		before := filterProcesses(g.Processes, isRunning)
+		seq := d.findSequence(g.Name, wholeApp)
 		ctx, done := supervisor.ForRestart(ctx)
 		defer done()
 		err := d.sup.StopList(ctx, g.Processes)
@@ -53,7 +54,7 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 		}
 		op.unlock()
 		down := d.stillDown(d.withoutTasks(before))
-		return errors.Join(err, d.startSelected(ctx, wholeApp, cluster.SequenceStart, down))
+		return errors.Join(err, d.startSelected(ctx, seq, cluster.SequenceStart, down, nil))
 	})
 }
 
