@@ -57,8 +57,9 @@ func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
 		return d.startWithReplicas(ctx, r)
 	}
 	err := d.callChecked(ctx, "", "supvisors.restart_application", d.strategy(r.JobRequest), r.Target, true)
-	byHand := slices.DeleteFunc(slices.Clone(r.Starts), func(p Place) bool { return p.Node == "" })
-	return errors.Join(err, d.startPlaces(ctx, r, byHand))
+	v := d.newest() // An application that stays together may have moved.
+	byHand := slices.DeleteFunc(slices.Clone(r.Starts), func(p Place) bool { return p.Node == "" && !isKeptForUsers(v, p) })
+	return errors.Join(err, d.startPlaces(ctx, r, withoutForbiddenNodes(v, byHand)))
 }
 
 // stopForRestart stops an application. If that would interrupt a manual task, it stops the other processes one by one.
@@ -87,13 +88,35 @@ func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
 	if r.inTurn != nil {
 		return d.restartApp(ctx, r, r.Node)
 	}
+	if !r.restartsSequence {
+		return d.restartOnNode(ctx, r, slices.Concat(r.Starts, r.resumes), r.keepsTasks)
+	}
+	// Both kinds of processes restart side by side, because either may depend on the other.
+	sequences, others := splitBySequence(d.newest(), r.Starts)
+	others = append(others, r.resumes...)
+	var restarting sync.WaitGroup
+	var othersErr error
+	if len(others) > 0 {
+		restarting.Go(func() { othersErr = d.restartOnNode(ctx, r, others, true) })
+	}
+	var failures []error
+	d.runSequence(ctx, r, ops.Restart, sequences[r.Target], func(name string, err error) {
+		r.messages[name] = faultText(err)
+		failures = append(failures, err)
+	})
+	restarting.Wait()
+	return errors.Join(append(failures, othersErr)...)
+}
+
+// restartOnNode restarts the listed processes of a group on one node. It stops the others, unless keepsOthers is set.
+func (d *Dashboard) restartOnNode(ctx context.Context, r task, places []Place, keepsOthers bool) error {
 	listed := map[string]bool{}
-	for _, p := range slices.Concat(r.Starts, r.resumes) {
+	for _, p := range places {
 		listed[p.Process] = true
 	}
 	o := d.newOperation(r.Target+":*", r.Node)
 	o.runner.MayStart = func(namespec string) bool { return listed[namespec] }
-	o.runner.KeepsOthers = r.keepsTasks
+	o.runner.KeepsOthers = keepsOthers
 	return o.run(ctx, ops.Restart)
 }
 

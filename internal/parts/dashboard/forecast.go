@@ -30,6 +30,8 @@ type Forecast struct {
 	keepsTasks bool
 	// completesSequence is set if the cluster orders some of the starts although usesSequence is false.
 	completesSequence bool
+	// restartsSequence is set if the cluster restarts the processes of a group that follow its sequence.
+	restartsSequence bool
 	// halt is not nil if a required program outside the action has failed, and keeps a process in Leaves.
 	halt error
 	// inTurn has the names with which an app is restarted replica by replica. It is nil for any other action.
@@ -143,8 +145,8 @@ func (s scenario) startApplication() Forecast {
 		case p.IsReplica && len(p.Running) < len(p.Infos):
 			f.Starts = append(f.Starts, place)
 		case len(p.Running) > 0:
-		case s.app.HasStartSequence() && p.Rules.StartSequence <= 0:
-			place.Why = "it has no start_sequence"
+		case s.app.KeepsForUsers(p):
+			place.Why = keptForUsersText
 			f.Leaves = append(f.Leaves, place)
 		default:
 			f.Starts = append(f.Starts, place)
@@ -210,7 +212,7 @@ func (s scenario) stopApplication() Forecast {
 }
 
 // restartApplication runs the start_sequence again. Running processes outside of the sequence restart on their
-// current nodes.
+// current nodes, unless the rules forbid those.
 func (s scenario) restartApplication() Forecast {
 	if f, isApp := s.restartInTurn(""); isApp {
 		return f
@@ -230,11 +232,13 @@ func (s scenario) restartApplication() Forecast {
 			f.Starts = append(f.Starts, s.limitToOneCopy(runningPlacements([]*cluster.ProcessView{p}, ""))...)
 		}
 	}
+	f.Starts = withoutForbiddenNodes(s.view, f.Starts)
 	return s.resumingJobs(s.keepingTasks(f))
 }
 
 func (s scenario) startGroup() Forecast {
-	return s.completingSequences(s.resumingJobs(s.leavingTasks(s.startable(s.app))))
+	f := s.leavingKeptProcesses(s.leavingTasks(s.startable(s.app)))
+	return s.completingSequences(s.resumingJobs(s.followingRules(f)))
 }
 
 func (s scenario) stopGroup() Forecast {
@@ -254,7 +258,13 @@ func (s scenario) restartGroup() Forecast {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String(), Node: s.targetNode()})
 		}
 	}
-	return s.resumingJobs(s.keepingTasks(f))
+	f = s.resumingJobs(s.keepingTasks(f))
+	// In a conflict, the action concerns one copy, whereas the cluster would restart all of them.
+	if !s.view.OrdersStartOf(s.app.Name) || slices.ContainsFunc(s.app.Processes, s.app.InConflict) {
+		return f
+	}
+	f.restartsSequence = true
+	return s.followingRules(f)
 }
 
 func (s scenario) startNode() Forecast {
@@ -392,7 +402,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 				continue
 			}
 			by := rule{strategy: cmp.Or(request.Strategy, d.strategyOf(process.ParseNamespec(p.Process).Group))}
-			if f.usesSequence {
+			if f.usesSequence && !isKeptForUsers(v, p) {
 				by.application = request.Target
 			}
 			open[by] = append(open[by], p.Process)

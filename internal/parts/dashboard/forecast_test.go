@@ -57,7 +57,7 @@ func TestForecast(t *testing.T) {
 		{"restart_application", "free", "", "stops free:x@n1; stops free:x@n2; starts free:x@n1; starts free:x@n2"},
 		{"start_group", "set", "n1",
 			"leaves set:a@n1 it is up on the-n2 and the-n3; leaves set:b@n1 its program is disabled"},
-		{"restart_group", "shop", "n2", "stops shop:tool@n2; starts shop:tool@n2"},
+		{"restart_group", "shop", "n2", "stops shop:tool@n2; starts shop:tool@n2; starts shop:web@"},
 		{"start_all", "", "n3",
 			"starts free:x@n3; starts set:b@n3; starts shop:web@n3; leaves shop:db@n3 it is up on the-n1; leaves shop:tool@n3 it is up on the-n2"},
 		{"stop_all", "", "n3", "stops set:a@n3"},

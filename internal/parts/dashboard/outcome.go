@@ -52,7 +52,7 @@ func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.V
 		settled := true
 		for _, p := range r.Starts {
 			up, isFinal, at := checkStarted(before, now, p)
-			isHalted := r.completesSequence && r.messages[p.Process] != ""
+			isHalted := (r.completesSequence || r.restartsSequence) && r.messages[p.Process] != ""
 			settled = settled && (isFinal || isHalted)
 			if isHalted && infoAt(now, at) != nil && infoAt(now, at).State == process.Stopped {
 				// The process may have been stopped by the strategy STOP rather than by a user.

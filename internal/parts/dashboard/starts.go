@@ -34,7 +34,7 @@ func (d *Dashboard) startPlaces(ctx context.Context, r task, places []Place) err
 	sequences, others := splitBySequence(d.newest(), places)
 	var starting sync.WaitGroup
 	for _, sequence := range sequences {
-		starting.Go(func() { d.startSequence(ctx, r, sequence, fail) })
+		starting.Go(func() { d.runSequence(ctx, r, ops.Start, sequence, fail) })
 	}
 	for i, err := range runConcurrently(others, func(p Place) error { return d.startPlace(ctx, r, p) }) {
 		if err != nil {
@@ -52,9 +52,12 @@ func (d *Dashboard) startPlace(ctx context.Context, r task, p Place) error {
 	return d.startOnNode(ctx, p.Node, p.Process)
 }
 
-// startSequence asks the cluster to complete one application, and calls fail for each process that has not started.
-func (d *Dashboard) startSequence(ctx context.Context, r task, places []Place, fail func(name string, err error)) {
-	request := ops.SequenceRequest{Verb: ops.Start, Strategy: r.Strategy, Completes: true}
+// runSequence asks the cluster to complete or restart processes of one application, and calls fail for each process
+// that has not started.
+func (d *Dashboard) runSequence(
+	ctx context.Context, r task, verb ops.Verb, places []Place, fail func(name string, err error),
+) {
+	request := ops.SequenceRequest{Verb: verb, Strategy: r.Strategy, Completes: verb == ops.Start}
 	for _, p := range places {
 		if caller.From(ctx).MayAccess(p.Process) { // Supervisor's methods for a group skip the others too.
 			request.Names = append(request.Names, p.Process)
