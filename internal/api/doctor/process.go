@@ -185,6 +185,7 @@ func stateProblems(
 			Check:    Fatal,
 			Problem:  problem,
 			Hint:     fmt.Sprintf("%s tells more; %s %s tries again", WhyCommand(name), chooseStartCommand(app, p), name),
+			Since:    timespec.FromUnix(p.Forced),
 		})
 		last = nil
 	}

@@ -38,3 +38,11 @@ func TestCureNamesRollback(t *testing.T) {
 		})
 	}
 }
+
+func TestForcedFailureBeginsWhenForced(t *testing.T) {
+	p := &cluster.ProcessView{Shown: process.Fatal, Reason: "no resource available", Forced: 1_700_000_000}
+	got := stateProblems(&cluster.View{}, &cluster.ApplicationView{}, p, time.Now())
+	if len(got) != 1 || got[0].Since.Unix() != 1_700_000_000 {
+		t.Errorf("got %+v, want one problem since the cluster made the process FATAL", got)
+	}
+}
