@@ -57,6 +57,8 @@ type variant struct {
 	kind   bodyKind
 	hidden bool
 	acts   bool // acts selects POST for a method that leaves its authorization to the methods that it calls.
+	// idSuffix tells the operationId of the route from that of another route with the same name.
+	idSuffix string
 }
 
 // variants lists, by RPC method name, the routes that cannot be derived from the method table. Most exist for
@@ -75,8 +77,14 @@ var variants = map[string][]variant{
 	"supervisor.sendRemoteCommEvent": {{}, {body: "data", kind: textBody, hidden: true}},
 	"supvisors.end_sync": {
 		{},
-		{path: []string{"master"}, rename: map[string]string{"master": "identifier"}},
+		{path: []string{"master"}, rename: map[string]string{"master": "identifier"}, idSuffix: "_identifier"},
 	},
+
+	// Supvisors' gateway requires these parameters, although the methods do not.
+	"supvisors.get_instance_state_modes":   {{path: []string{"identifier"}}},
+	"supvisors.get_all_inner_process_info": {{path: []string{"identifier"}}},
+	"supvisors.get_inner_process_info":     {{path: []string{"identifier", "namespec"}}},
+
 	"supvisors.update_numprocs": {{}, {name: "lazy_update_numprocs", fixed: map[string]any{"lazy": true}}},
 	"supvisors.enable_host_statistics": {
 		{fixed: map[string]any{"enable_host": true}},
@@ -130,7 +138,7 @@ func newRoute(method *rpc.Method, v variant) *route {
 		method: method,
 		body:   v.kind,
 		hidden: v.hidden,
-		id:     strings.ToLower(verb) + "_" + namespace + "_" + name,
+		id:     strings.ToLower(verb) + "_" + namespace + "_" + name + v.idSuffix,
 	}
 	for _, p := range method.Params {
 		s := source{name: p.Name}
@@ -151,9 +159,6 @@ func newRoute(method *rpc.Method, v variant) *route {
 		case !p.Optional || slices.Contains(v.path, p.Name):
 			s.from = inPath
 			r.path += "/{" + s.name + "}"
-			if p.Optional {
-				r.id += "_" + s.name
-			}
 		case isStrict(method.Name):
 			s.from = inField
 		}

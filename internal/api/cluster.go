@@ -53,6 +53,14 @@ func (s *supvisors) resolve(identifier string) ([]*cluster.InstanceView, error) 
 	return list, nil
 }
 
+// resolveOrLocal is like resolve, but an empty identifier stands for the local node.
+func (s *supvisors) resolveOrLocal(identifier string) ([]*cluster.InstanceView, error) {
+	if identifier == "" {
+		return []*cluster.InstanceView{s.node.View().Self}, nil
+	}
+	return s.resolve(identifier)
+}
+
 // parseStartingStrategy parses a starting strategy that is given by name or by number.
 func parseStartingStrategy(v any) (rules.StartingStrategy, error) {
 	return parseStrategy[rules.StartingStrategy]("StartingStrategies", v, int(rules.MostLoadedNode))
@@ -141,6 +149,13 @@ var (
 		Name: "identifier",
 		Kind: rpc.String,
 		Doc:  "identifier, nick or stereotype of an instance",
+	}
+	localIdentifierParam = rpc.Param{
+		Name:     identifierParam.Name,
+		Kind:     rpc.String,
+		Optional: true,
+		Default:  "",
+		Doc:      identifierParam.Doc + "; this instance if empty",
 	}
 	argsParam = rpc.Param{
 		Name:     "extra_args",

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Name:   "supvisors.get_instance_state_modes",
 			Doc:    "Get state and modes as some instances see them.",
 			Access: rpc.Read,
-			Params: []rpc.Param{identifierParam},
+			Params: []rpc.Param{localIdentifierParam},
 			Result: array("state and modes", []StateModes(nil)),
 			Fn:     s.getStateModes,
 		},
@@ -187,7 +188,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Doc:    "Get what this instance knows about the processes of another one.",
 			Access: rpc.Read,
 			Bulk:   true,
-			Params: []rpc.Param{identifierParam},
+			Params: []rpc.Param{localIdentifierParam},
 			Result: array("information about each", []InnerProcessInfo(nil)),
 			Fn:     s.getAllInner,
 		},
@@ -195,7 +196,13 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Name:   "supvisors.get_inner_process_info",
 			Doc:    "Get what this instance knows about some processes of another one.",
 			Access: rpc.Read,
-			Params: []rpc.Param{identifierParam, namespecParam},
+			Params: []rpc.Param{localIdentifierParam, {
+				Name:     namespecParam.Name,
+				Kind:     rpc.String,
+				Optional: true,
+				Default:  "",
+				Doc:      namespecParam.Doc + "; all processes if empty",
+			}},
 			Result: array("information about each", []InnerProcessInfo(nil)),
 			Fn:     s.getInner,
 		},
@@ -249,7 +256,7 @@ func (s *supvisors) getAllStateModes(context.Context, rpc.Args) (any, error) {
 }
 
 func (s *supvisors) getStateModes(_ context.Context, args rpc.Args) (any, error) {
-	list, err := s.resolve(args.String(0))
+	list, err := s.resolveOrLocal(args.String(0))
 	return s.stateModes(list), err
 }
 
@@ -496,7 +503,7 @@ func (s *supvisors) getLocal(_ context.Context, args rpc.Args) (any, error) {
 }
 
 func (s *supvisors) getAllInner(_ context.Context, args rpc.Args) (any, error) {
-	list, err := s.resolve(args.String(0))
+	list, err := s.resolveOrLocal(args.String(0))
 	infos := []InnerProcessInfo{}
 	view := s.node.View()
 	for _, n := range list {
@@ -512,8 +519,11 @@ func (s *supvisors) getAllInner(_ context.Context, args rpc.Args) (any, error) {
 	return infos, err
 }
 
-func (s *supvisors) getInner(_ context.Context, args rpc.Args) (any, error) {
-	list, err := s.resolve(args.String(0))
+func (s *supvisors) getInner(ctx context.Context, args rpc.Args) (any, error) {
+	if args.String(1) == "" {
+		return s.getAllInner(ctx, args)
+	}
+	list, err := s.resolveOrLocal(args.String(0))
 	if err != nil {
 		return nil, err
 	}
@@ -529,7 +539,7 @@ func (s *supvisors) getInner(_ context.Context, args rpc.Args) (any, error) {
 		for _, p := range procs {
 			info := p.At(n.Identifier)
 			if info == nil && p.Namespec == ns {
-				return nil, rpc.NewFault(rpc.Failed, args.String(1)+" unknown on "+args.String(0))
+				return nil, rpc.NewFault(rpc.Failed, args.String(1)+" unknown on "+cmp.Or(args.String(0), n.Nick))
 			}
 			if info != nil {
 				infos = append(infos, s.innerInfo(n, p, info))

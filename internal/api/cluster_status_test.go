@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -426,4 +427,22 @@ func (d *daemon) wantRefused(text, line string) {
 		args = append(args, word)
 	}
 	d.wantFault(rpc.BadSupvisorsState, text, "supvisors."+words[0], args...)
+}
+
+func TestMethodsWithoutArgumentsDescribeLocalNode(t *testing.T) {
+	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
+	modes := d.ask("supvisors.get_instance_state_modes").([]any)
+	if len(modes) != 1 || get(t, modes[0], "nick_identifier") != "n1" {
+		t.Errorf("got the modes %v, want those of n1", modes)
+	}
+	want := len(d.ask("supvisors.get_all_inner_process_info", "n1").([]any))
+	limited := caller.With(t.Context(), caller.Caller{User: "sam", Programs: "app:one"})
+	for _, method := range []string{"supvisors.get_all_inner_process_info", "supvisors.get_inner_process_info"} {
+		if got := len(d.ask(method).([]any)); got != want {
+			t.Errorf("%s: got %d processes, want the %d of n1", method, got, want)
+		}
+		if got, err := d.table.Call(limited, method, nil); err != nil || reflect.ValueOf(got).Len() != 1 {
+			t.Errorf("%s: a user of one program gets %v and the error %v", method, got, err)
+		}
+	}
 }

@@ -22,7 +22,8 @@ import (
 // plainArguments returns sample arguments for the parameters of m that can be passed in a URL path.
 func plainArguments(m *rpc.Method) (args []any, words []string) {
 	for _, p := range m.Params {
-		if p.Optional || p.Name == "extra_args" {
+		isAlwaysInPath := p.Name == "identifier" || p.Name == "namespec"
+		if p.Optional && !isAlwaysInPath || p.Name == "extra_args" {
 			continue
 		}
 		var value any = "x"

@@ -112,7 +112,8 @@ func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args)
 			continue
 		}
 		text, isText := a.Value(i).(string)
-		if !isText {
+		isOmitted := p.Optional && p.Name == namespecParam.Name && text == ""
+		if !isText || isOmitted {
 			continue
 		}
 		isAllowed := true
