@@ -34,7 +34,7 @@ func TestIncidentOpensAndClosesOnce(t *testing.T) {
 		s.nodes["n2"].history.Add(fatal("shop:web_0"))
 		s.nodes["n3"].history.Add(fatal("shop:web_1"))
 		text := s.expect(2*time.Second, "open program/shop:web")[0].Text
-		const details = "\n  Impact: 1 of 2 replicas serve\n  | &lt;KeyError&gt;\n  Last change: version 6\n" +
+		const details = "\n  Impact: 1 of 2 replicas serve\n```\n  | &lt;KeyError&gt;\n```\n  Last change: version 6\n" +
 			"  Next: supervisorctl rollback shop"
 		if !strings.Contains(text, ": shop:web: it fails\n") || !strings.HasSuffix(text, details) {
 			t.Errorf("got %q", text)
@@ -309,7 +309,7 @@ func TestLongEvidenceKeepsTheCommand(t *testing.T) {
 	var b batch
 	evidence := slices.Repeat([]string{strings.Repeat("&", 100)}, 20)
 	b.addEvent(event{Problem: &problemDetails{Summary: "it fails", Evidence: evidence, Command: "supervisorctl why db"}})
-	if text := newMessage("n1", b, chatText).Text; len(text) > maxText || !strings.HasSuffix(text, "why db") {
+	if text := newMessage("n1", b, chatFormat).Text; len(text) > maxText || !strings.HasSuffix(text, "why db") {
 		t.Errorf("got %d bytes: %s", len(text), text)
 	}
 }

@@ -14,7 +14,7 @@ func TestRefusalsDoNotPushFailuresOutOfMessage(t *testing.T) {
 	}
 	failures.add(history.Record{Kind: history.Process, Text: "db is FATAL"})
 	failures.add(history.Record{Kind: history.Process, Text: "web is FATAL"})
-	m := newMessage("n1", refusals.followedBy(failures), plainText)
+	m := newMessage("n1", refusals.followedBy(failures), plainFormat)
 	if want := "n1: 102 events\ndb is FATAL\nweb is FATAL\nxxx"; !strings.HasPrefix(m.Text, want) {
 		t.Errorf("got %.80q, want a text that begins with %q", m.Text, want)
 	}

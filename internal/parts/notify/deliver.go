@@ -55,8 +55,9 @@ func post(ctx context.Context, address secret.URL, m message) error {
 	return nil
 }
 
-// runCommand runs the command of a receiver with the message on its standard input.
-func runCommand(ctx context.Context, children *child.System, n config.Notify, m message) error {
+// runCommand runs the command of a receiver with the text of m on its standard input, and with the body that a webhook
+// would get in a file. Both are in memory, so that an alert about a full disk still arrives.
+func runCommand(ctx context.Context, children *child.System, n config.Notify, m message, body []byte) error {
 	if refusal, ok := errors.AsType[*child.FeatureError](child.CheckFeature(ctx, children, child.Memfd)); ok {
 		return refusal
 	}
@@ -65,14 +66,20 @@ func runCommand(ctx context.Context, children *child.System, n config.Notify, m 
 		return err
 	}
 	defer stdin.Close()
+	bodyFile, err := newMemoryFile(string(body) + "\n")
+	if err != nil {
+		return err
+	}
+	defer bodyFile.Close()
 	command, err := child.Once{
-		Section: "notify:" + n.Name,
-		Option:  "command",
-		Line:    n.Command,
-		Shell:   n.Shell,
-		Env:     []string{"SUPVISORS_NODE=" + m.Node},
-		Stdin:   stdin,
-		Limit:   deliveryTimeout,
+		Section:   "notify:" + n.Name,
+		Option:    "command",
+		Line:      n.Command,
+		Shell:     n.Shell,
+		Env:       []string{"SUPVISORS_NODE=" + m.Node, "SUPVISORS_JSON_FILE=" + child.ExtraFilePath},
+		Stdin:     stdin,
+		ExtraFile: bodyFile,
+		Limit:     deliveryTimeout,
 	}.InApp(ctx, n.App, n.Environment, n.EnvFiles)
 	if err == nil {
 		err = children.RunOnce(ctx, command)

@@ -114,14 +114,14 @@ func (e *event) headline() string {
 }
 
 // detailLines returns the lines that follow the headline, with the last maxEvidence lines of the evidence.
-func (e *event) detailLines(maxEvidence int) (lines []string) {
+func (e *event) detailLines(maxEvidence int, format textFormat) (lines []string) {
 	p := e.Problem
 	if p == nil {
 		return nil
 	}
 	add := func(label, text string) {
 		if text != "" {
-			lines = append(lines, "  "+label+text)
+			lines = append(lines, format.clean("  "+label+text))
 		}
 	}
 	if e.Text != p.Summary && e.Kind != history.Problem && e.Alarm != config.NotifyFlapping && !e.repeatsEvidence {
@@ -130,11 +130,7 @@ func (e *event) detailLines(maxEvidence int) (lines []string) {
 	if !e.hasHeadline {
 		add("Impact: ", p.Impact)
 	}
-	for _, line := range p.Evidence[max(0, len(p.Evidence)-maxEvidence):] {
-		if line = strings.TrimSpace(line); !slices.Contains(lines, "  | "+line) {
-			add("| ", line)
-		}
-	}
+	lines = append(lines, quoteEvidence(p.Evidence[max(0, len(p.Evidence)-maxEvidence):], format)...)
 	for _, advice := range p.advice {
 		add("Advice: ", advice)
 	}
@@ -143,4 +139,18 @@ func (e *event) detailLines(maxEvidence int) (lines []string) {
 		add("Next: ", cmp.Or(p.Command, "supervisorctl doctor"))
 	}
 	return lines
+}
+
+// quoteEvidence returns the distinct lines of evidence that are not empty, between the fences of the format.
+func quoteEvidence(evidence []string, format textFormat) (lines []string) {
+	for _, line := range evidence {
+		line = strings.TrimSpace(line)
+		if quoted := format.clean("  | " + line); line != "" && !slices.Contains(lines, quoted) {
+			lines = append(lines, quoted)
+		}
+	}
+	if len(lines) == 0 || format.fence == "" {
+		return lines
+	}
+	return slices.Concat([]string{format.fence}, lines, []string{format.fence})
 }

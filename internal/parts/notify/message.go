@@ -22,13 +22,26 @@ type message struct {
 	Events []event `json:"events"`
 }
 
-// newMessage lists as many events as fit into maxText, and counts the rest. clean must turn the text of an
-// event into a single line.
-func newMessage(node string, b batch, clean func(string) string) message {
+// textFormat says how the text of a message is written for one kind of receiver.
+type textFormat struct {
+	// clean turns any text into a single line.
+	clean func(string) string
+	// fence is the line before and after the evidence of a problem, or "" for none.
+	fence string
+}
+
+var (
+	plainFormat = textFormat{clean: plainText}
+	// chatFormat puts evidence into a code block. Slack, Mattermost, Rocket.Chat and Discord all accept this fence.
+	chatFormat = textFormat{clean: chatText, fence: "```"}
+)
+
+// newMessage lists as many events as fit into maxText, and counts the rest.
+func newMessage(node string, b batch, format textFormat) message {
 	// A message about problems begins with the first one, because a chat shows that line as the preview.
 	text, command := "", "doctor"
 	if len(b.records) == 0 || b.records[0].Problem == nil {
-		text, command = clean(node)+": ", "history"
+		text, command = format.clean(node)+": ", "history"
 		if b.count > 1 {
 			text += fmt.Sprintf("%d events\n", b.count)
 		}
@@ -41,10 +54,10 @@ func newMessage(node string, b batch, clean func(string) string) message {
 		if text == "" && !r.hasHeadline {
 			headline = node + ": " + headline // Such a text may not say which node it is about.
 		}
-		line := clean(headline)
+		line := format.clean(headline)
 		for cut := []rune(headline); len(lines) == 0 && len(line) > room && len(cut) > 0; {
 			cut = cut[:len(cut)/2]
-			line = clean(string(cut)) + "…"
+			line = format.clean(string(cut)) + "…"
 		}
 		room -= len(line) + 1
 		if room < 0 {
@@ -53,7 +66,7 @@ func newMessage(node string, b batch, clean func(string) string) message {
 		lines = append(lines, line)
 	}
 	for i := range lines {
-		details := formatDetails(&b.records[i], room, clean)
+		details := formatDetails(&b.records[i], room, format)
 		lines[i] += details
 		room -= len(details)
 	}
@@ -64,11 +77,11 @@ func newMessage(node string, b batch, clean func(string) string) message {
 }
 
 // formatDetails returns the lines below the headline of an event, with as much evidence as fits into room bytes.
-func formatDetails(e *event, room int, clean func(string) string) string {
+func formatDetails(e *event, room int, format textFormat) string {
 	for evidence := maxEvidenceLines; evidence >= 0; evidence-- {
 		var text strings.Builder
-		for _, line := range e.detailLines(evidence) {
-			text.WriteString("\n" + clean(line))
+		for _, line := range e.detailLines(evidence, format) {
+			text.WriteString("\n" + line)
 		}
 		if text.Len() <= room {
 			return text.String()
@@ -94,8 +107,9 @@ func plainText(text string) string {
 }
 
 var (
-	// entities escapes the characters that Slack treats as markup, and breaks up Markdown's links and images.
-	entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "](", "]\u200b(")
+	// entities escapes the characters that Slack treats as markup, and breaks up Markdown's links and images. It also
+	// breaks up runs of backticks, which could open or close a code block.
+	entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "](", "]\u200b(", "``", "`\u200b`")
 	everyone = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)@(everyone|here|channel|all)\b`) })
 )
 

@@ -26,7 +26,7 @@ func TestMessageBeginsWithProblemAndEndsWithSafeStep(t *testing.T) {
 n1: a voter is missing
   Advice: if it is gone, use remove-node
   Next: supervisorctl doctor`
-	if got := newMessage("n1", b, plainText).Text; got != want {
+	if got := newMessage("n1", b, plainFormat).Text; got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 }

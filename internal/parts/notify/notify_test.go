@@ -330,6 +330,24 @@ func TestCommand(t *testing.T) {
 	}
 }
 
+func TestCommandReadsJSON(t *testing.T) {
+	n := newNode(t, filepath.Join(t.TempDir(), "history"))
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	if err := unix.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	defer n.run(t, config.Notify{Command: fmt.Sprintf(`sh -c 'cat "$SUPVISORS_JSON_FILE" > "%s"'`, pipe)})()
+	n.history.Add(fatal("web"))
+	data, err := os.ReadFile(pipe)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var m message
+	if err := json.Unmarshal(data, &m); err != nil || m.Node != "n1" || len(m.Events) != 1 || m.Events[0].Name != "web" {
+		t.Errorf("got %s and the error %v, want the body of a webhook", data, err)
+	}
+}
+
 // TestLongMessage checks that a message lists the events that fit and counts the rest, because chat services
 // reject long texts.
 func TestLongMessage(t *testing.T) {
@@ -340,7 +358,7 @@ func TestLongMessage(t *testing.T) {
 		for range tt.records {
 			b.add(history.Record{Text: strings.Repeat("&", tt.length)})
 		}
-		m := newMessage("n1", b, plainText)
+		m := newMessage("n1", b, plainFormat)
 		lines := strings.Split(m.Text, "\n")
 		if tt.records > 1 {
 			if want := fmt.Sprintf("n1: %d events", tt.records); lines[0] != want {
@@ -354,7 +372,7 @@ func TestLongMessage(t *testing.T) {
 			}
 			lines = lines[:len(lines)-1]
 		}
-		if escaped := newMessage("n1", b, chatText).Text; len(lines) != tt.told ||
+		if escaped := newMessage("n1", b, chatFormat).Text; len(lines) != tt.told ||
 			max(len(m.Text), len(escaped)) > maxText {
 			t.Errorf("%d of %d characters: tells %d in %d bytes, %d for a chat", tt.records, tt.length, len(lines),
 				len(m.Text), len(escaped))

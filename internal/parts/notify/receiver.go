@@ -38,11 +38,12 @@ type receiver struct {
 // deliver sends one message and records the outcome.
 func (p *Part) deliver(ctx context.Context, r *receiver, b batch) error {
 	node := p.deps.History.Node()
+	forWebhook := newMessage(node, b, chatFormat)
 	var err error
 	if r.URL != "" {
-		err = post(ctx, r.URL, newMessage(node, b, chatText))
+		err = post(ctx, r.URL, forWebhook)
 	} else {
-		err = runCommand(ctx, p.deps.Children, r.Notify, newMessage(node, b, plainText))
+		err = runCommand(ctx, p.deps.Children, r.Notify, newMessage(node, b, plainFormat), forWebhook.json())
 	}
 	switch {
 	case err == nil:

@@ -79,7 +79,7 @@ func TestErrorsHaveReasonButNoSecret(t *testing.T) {
 	}
 	t.Run("command", func(t *testing.T) {
 		n := config.Notify{Command: `sh -c 'echo failed: $0; exit 1' http://chat.invalid/` + marker}
-		got := fmt.Sprint(runCommand(t.Context(), supervisortest.Children(t), n, message{}))
+		got := fmt.Sprint(runCommand(t.Context(), supervisortest.Children(t), n, message{}, nil))
 		if want := "failed: http://chat.invalid"; !strings.Contains(got, want) || strings.Contains(got, marker) {
 			t.Errorf("got %q, want %q and no %s", got, want, marker)
 		}

@@ -35,7 +35,9 @@ type Once struct {
 	User string
 	// Stdin is the input of the command. If it is nil, the input is empty.
 	Stdin *os.File
-	Limit time.Duration
+	// ExtraFile, if not nil, is a second input, which the command can open as ExtraFilePath.
+	ExtraFile *os.File
+	Limit     time.Duration
 	// Grace is the time between SIGTERM and SIGKILL when the command is cancelled. If it is 0, only SIGKILL is
 	// sent.
 	Grace time.Duration
@@ -51,6 +53,9 @@ type Once struct {
 	sandbox     *sandbox.Run
 	isProtected bool
 }
+
+// ExtraFilePath is the path of Once.ExtraFile in the command.
+const ExtraFilePath = "/dev/fd/3"
 
 // maxRetainedOutput is how many bytes at the end of the output RunOnce retains for its error message.
 const maxRetainedOutput = 1024
@@ -81,6 +86,9 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		Umask:  -1,
 		Stdin:  o.Stdin,
 		Record: CommandRecord(o.Section, o.Option),
+	}
+	if o.ExtraFile != nil { // Like systemd's OpenFile=, this passes a plain file by the protocol for sockets.
+		cmd.Sockets = []Listen{{File: o.ExtraFile, Name: "input"}}
 	}
 	if err := o.completeCommand(&cmd); err != nil {
 		return err
