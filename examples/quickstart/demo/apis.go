@@ -42,6 +42,10 @@ func configureAPIs(dir string) (apiURLs, error) {
 	if len(urls) != 3 {
 		return apiURLs{}, fmt.Errorf("%s must have three ports, but has %d", name, len(urls))
 	}
+	// A purge needs the data directory of my_movies.
+	if err := os.MkdirAll(filepath.Join(dir, "run", "movies"), 0o755); err != nil {
+		return apiURLs{}, err
+	}
 	apis := apiURLs{gateway: urls[0], device: urls[1], agent: urls[2]}
 	return apis, os.WriteFile(filepath.Join(dir, "run", name), []byte(text), 0o644)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"path/filepath"
 )
 
 // printClients prints a command that queries the node for each kind of client.
@@ -18,15 +19,17 @@ As Prometheus sees it (docs/operate/monitoring.md):
 `, bin, n.configFile, withLogin(n.url))
 }
 
-// printAPIs prints a request for each API that has its own port.
-func printAPIs(apis apiURLs) {
+// printAPIs prints a request for each API that has its own port, and the variables that balena's examples use.
+func printAPIs(dir string, apis apiURLs) {
+	keyFile := filepath.Join(dir, "run", "node2.state", "global.key")
 	fmt.Printf(`With the gateway of supvisorsflask (docs/reference/api/rest.md):
   curl -sS %s/supvisors/application_info/my_movies
 With the device API of Resin and balena (docs/reference/api/device.md):
   curl -sS %s/v1/device
+  export RESIN_APP_ID=1001 RESIN_SUPERVISOR_ADDRESS=%s RESIN_SUPERVISOR_API_KEY=$(cat %q)
 With the agent API of Open Horizon (docs/reference/api/agent.md):
   curl -sS %s/node
-`, withLogin(apis.gateway), withLogin(apis.device), withLogin(apis.agent))
+`, withLogin(apis.gateway), withLogin(apis.device), apis.device, keyFile, withLogin(apis.agent))
 }
 
 // printExperiments prints the addresses for a browser, and commands that change the cluster.

@@ -55,7 +55,7 @@ func run(bin, dir string) error {
 	}
 	first.print()
 	printClients(bin, survivor)
-	printAPIs(apis)
+	printAPIs(dir, apis)
 	printExperiments(bin, app, victim, survivor)
 	watchNodes(ctx, nodes, first)
 	return nil

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,10 +27,9 @@ func TestMyMovies(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t)
 	gateway := d.readUntil(t, `curl -sS (\S+)/supvisors/application_info/my_movies`)[1]
-	device := d.readUntil(t, `curl -sS (\S+)/v1/device`)[1]
+	variables := d.readUntil(t, `export RESIN_.*`)[0]
 	_, victimPID := checkReadme(t, d)
 	checkFlaskExamples(t, gateway)
-	checkHostIsProtected(t, device)
 
 	c := &methodCaller{t: t, url: d.urls[1]}
 	if err := call(t, c.url, "system.listMethods", &c.uncalled); err != nil {
@@ -43,6 +44,7 @@ func TestMyMovies(t *testing.T) {
 	}
 	d.readUntil(t, `Master: node2`)
 	c.restartWithoutNode1()
+	t.Run("dry runs", func(t *testing.T) { checkDryRuns(t, d, variables) })
 	c.must("shutdown")
 	d.awaitEnd(t)
 	for _, method := range c.uncalled {
@@ -74,21 +76,32 @@ func checkFlaskExamples(t *testing.T, gateway string) {
 	expect(http.MethodPost, startAndWait, http.StatusOK, "true")
 }
 
-// checkHostIsProtected checks that the device API refuses each action on the host.
-func checkHostIsProtected(t *testing.T, device string) {
-	// With such an option, a request that is admitted by mistake would act on the machine of this test.
-	text, err := os.ReadFile("../../../../examples/quickstart/etc/apis.conf")
-	if err != nil || regexp.MustCompile(`(?m)^(allow|\w+_command|proxy_file)\b`).Match(text) {
-		t.Fatalf("apis.conf must not configure actions on the host (error: %v)", err)
+// checkDryRuns checks that balena's examples work with the printed variables, and that actions on the host are dry runs.
+func checkDryRuns(t *testing.T, d *demo, variables string) {
+	// Without these options, the requests could act on the machine of this test.
+	dir := filepath.Join(d.root, "examples", "quickstart", "run")
+	text, err := os.ReadFile(filepath.Join(dir, "apis.conf"))
+	commands := regexp.MustCompile(`(?m)^\w+_command\b.*`).FindAllString(string(text), -1)
+	isReal := func(line string) bool { return !strings.Contains(line, "_command=echo ") }
+	if err != nil || !strings.Contains(string(text), "\ndry_run=true\n") || slices.ContainsFunc(commands, isReal) {
+		t.Fatalf("apis.conf must have dry_run, and no command but echo (error: %v)", err)
 	}
-	for path, method := range map[string]string{
-		"/v1/reboot":             http.MethodPost,
-		"/v1/shutdown":           http.MethodPost,
-		"/v1/device/host-config": http.MethodPatch,
+	findOrSkip(t, "curl")
+	for _, tt := range []struct{ method, path, body, want string }{
+		{"POST", "/v1/purge", `{"appId": '$RESIN_APP_ID'}`, "empty " + filepath.Join(dir, "movies")},
+		{"PATCH", "/v1/device/host-config", `{"network": {"hostname": "demo"}}`, "run echo hostname demo"},
+		{"POST", "/v1/reboot", `{}`, "run echo reboot"},
+		{"POST", "/v1/shutdown", `{}`, "run echo shutdown"},
 	} {
-		if _, err := request(method, device+path, http.StatusForbidden); err != nil {
-			t.Error(err)
+		script := fmt.Sprintf(`%s; curl -sS --fail-with-body --noproxy '*' -X %s -H Content-Type:application/json -d '%s' `+
+			`"$RESIN_SUPERVISOR_ADDRESS%s?apikey=$RESIN_SUPERVISOR_API_KEY"`, variables, tt.method, tt.body, tt.path)
+		if out, err := exec.Command("sh", "-c", script).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v: %s", tt.path, err, out)
 		}
+		wait.Until(t, time.Minute, "node2 logs the dry run of "+tt.path, func() bool {
+			log, _ := os.ReadFile(filepath.Join(dir, "node2.log"))
+			return strings.Contains(string(log), "dry run: "+tt.want)
+		})
 	}
 }
 
