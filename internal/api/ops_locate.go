@@ -89,7 +89,7 @@ func addStartRules(l *ops.ProcessLocation, view *cluster.View, p *cluster.Proces
 		return // Each node runs its own jobs.
 	}
 	for _, nick := range slices.Compact([]string{l.Node, l.Last}) {
-		if node := view.Instance(identifierOfNick(view, nick)); node != nil && !mayStartOn(view, p, node) {
+		if node := view.Instance(identifierOfNick(view, nick)); node != nil && !view.AllowsStartOn(p, node) {
 			l.Forbidden = append(l.Forbidden, nick)
 		}
 	}
@@ -100,11 +100,6 @@ func addStartRules(l *ops.ProcessLocation, view *cluster.View, p *cluster.Proces
 		}
 	}
 	l.NeedsPlacement = l.Last == "" && len(l.Forbidden) > 0
-}
-
-// mayStartOn reports whether a node has the program of a managed process, and the rules allow the process there.
-func mayStartOn(view *cluster.View, p *cluster.ProcessView, node *cluster.InstanceView) bool {
-	return p.At(node.Identifier) != nil && view.AllowsStartOn(p, node)
 }
 
 // locationDoubt returns the reason why the cluster view may be missing a running copy of a process, or "".

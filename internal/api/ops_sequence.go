@@ -104,7 +104,7 @@ func parseSequence(
 func defaultStrategy(view *cluster.View, r cluster.RunSequence) rules.StartingStrategy {
 	app := view.Application(r.Application)
 	mustLeave := func(t cluster.SequenceTarget) bool {
-		return t.Node == "" && !mayStartOn(view, app.Process(t.Process), view.Self)
+		return t.Node == "" && !view.AllowsStartOn(app.Process(t.Process), view.Self)
 	}
 	if app.Rules.StartingStrategy == rules.Local && slices.ContainsFunc(r.Targets, mustLeave) {
 		return rules.Config

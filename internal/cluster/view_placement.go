@@ -9,9 +9,12 @@ import (
 // This file says where the rules allow a managed process. It ignores the state and the load of the nodes, which matter
 // only if the cluster chooses the node.
 
-// AllowsStartOn reports whether identifiers and distribution allow a start of a managed process on a node. A process
-// whose rule has @ or # is allowed nowhere until the cluster has assigned its node.
+// AllowsStartOn reports whether a node has the program of a managed process, and identifiers and distribution allow a
+// start there. A process whose rule has @ or # is allowed nowhere until the cluster has assigned its node.
 func (v *View) AllowsStartOn(p *ProcessView, n *InstanceView) bool {
+	if p.At(n.Identifier) == nil {
+		return false
+	}
 	app := v.Application(p.Namespec.Group)
 	if app.Rules.Distribution == rules.AllInstances {
 		return v.namesNode(p.Identifiers, n)

@@ -17,17 +17,12 @@ func (p *ProcessView) HasAutostart() bool {
 	})
 }
 
-// TargetOn returns the target that starts a process on the node n if the rules allow that. Otherwise the target lets
-// the rules choose the node. For a restart, v must be a view from before the stop.
+// TargetOn returns the target that starts a process on the node n if it runs there, or if the rules allow that node.
+// Otherwise the target lets the rules choose the node. For a restart, v must be a view from before the stop.
 func (v *View) TargetOn(p *ProcessView, n *InstanceView) SequenceTarget {
 	target := SequenceTarget{Process: p.Namespec.Process}
-	info, isUpThere := p.At(n.Identifier), slices.Contains(p.Running, n.Identifier)
-	switch {
-	case info == nil:
-	case v.AllowsStartOn(p, n), isUpThere && v.ExplainMisplacement(p, n) == "":
+	if slices.Contains(p.Running, n.Identifier) || v.AllowsStartOn(p, n) {
 		target.Node = n.Nick
-	case isUpThere:
-		target.ExtraArgs = info.ExtraArgs
 	}
 	return target
 }

@@ -70,13 +70,13 @@ func splitRuns(text string) []string {
 // probes lists the methods that the client tries with any arguments, and that Supervisor lacks.
 var probes = []string{
 	"ops.replicas", "ops.start", "ops.stop", "ops.restart", "ops.progress", "ops.apps", "ops.why",
+	"ops.await_sequence",
 }
 
 // unrecorded lists the calls that transcripts omit: the version checks, and the methods that the original
 // servers lack.
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
 	`ops.updateGroup ["changed"]`, `ops.updateGroup ["gone"]`, `ops.updateGroup ["stuck"]`,
-	`ops.await_sequence ["app"]`, `ops.await_sequence ["another_application"]`,
 	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []",
 	"supvisors.get_instance_reasons []"}
 

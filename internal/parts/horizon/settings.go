@@ -133,7 +133,6 @@ func (a *Agent) restartStaleGroups(ctx context.Context, groups []string) {
 		if g, err := a.sup.Group(name); err != nil || !a.hasStaleEnv(g) {
 			continue
 		}
-		before := a.cluster.View()
 		ran, err := a.stopRunning(ctx, name, reasonInput, "user input changed")
 		if err != nil {
 			a.log.Error("cannot stop an application, so it keeps its old environment", "application", name, "error", err)
@@ -143,23 +142,22 @@ func (a *Agent) restartStaleGroups(ctx context.Context, groups []string) {
 		if a.currentRegistration().state == agent.Unconfiguring {
 			return
 		}
-		a.startInPlace(ctx, before, name, ran)
+		a.startInPlace(ctx, name, ran)
 	}
 }
 
-// startInPlace starts processes of a group on this node. If the group has a start sequence, the cluster orders them,
-// and places those that the rules forbid here. The argument before is a view from before their stop.
-func (a *Agent) startInPlace(ctx context.Context, before *cluster.View, group string, list []supervisor.Process) {
-	app := before.Application(group)
-	if app == nil || !a.cluster.View().OrdersStartOf(group) {
+// startInPlace starts processes of a group on this node. The cluster orders them if the group has a start sequence.
+func (a *Agent) startInPlace(ctx context.Context, group string, list []supervisor.Process) {
+	view := a.cluster.View()
+	if !view.OrdersStartOf(group) {
 		a.start(ctx, list)
 		return
 	}
-	request := cluster.RunSequence{Application: group, Strategy: app.Rules.StartingStrategy}
+	request := cluster.RunSequence{Application: group}
 	var jobs []supervisor.Process
 	for _, p := range list {
-		if known := app.Process(p.Spec.Name); known.FollowsSequence() {
-			request.Targets = append(request.Targets, before.TargetOn(known, before.Self))
+		if view.Process(p.Spec.Namespec()).FollowsSequence() {
+			request.Targets = append(request.Targets, cluster.SequenceTarget{Process: p.Spec.Name, Node: view.Self.Nick})
 		} else {
 			jobs = append(jobs, p)
 		}

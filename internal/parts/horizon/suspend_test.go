@@ -229,18 +229,3 @@ func TestGoOn(t *testing.T) {
 		want(t, "started again, at "+tt.at, now.Start.After(first.Start), tt.again)
 	}
 }
-
-func TestStartInPlaceObeysRules(t *testing.T) {
-	w := newWorld(t, web, nil)
-	app := application("web", true, 1, "a", "b")
-	app.Process("a").Identifiers = []string{"*"}
-	app.Process("b").Identifiers = []string{"n2:1"}
-	view := w.team.see(cluster.Operation, app)
-	w.startInPlace(t.Context(), view, "web", w.sup.Processes())
-	request := cluster.RunSequence{
-		Application: "web",
-		Strategy:    rules.LessLoaded,
-		Targets:     []cluster.SequenceTarget{{Process: "a", Node: "n1"}, {Process: "b"}},
-	}
-	wantList(t, "asked", w.team.took(), []string{fmt.Sprintf("%T%+v", request, request)})
-}
