@@ -182,19 +182,32 @@ func (s *logStream) parseQuery(ctx context.Context, query url.Values) (targets [
 			return nil, q, err
 		}
 	}
+	s.nodes = optionValue[[]any](a, nodesMember.Name)
+	initial := s.initialNodes()
+	options := a.Struct(0)
+	options[slices.IndexFunc(options, func(m rpc.Member) bool { return m.Name == nodesMember.Name })].Value = initial
 	a, err = m.Bind(s.expandFormerNames(ctx, a))
 	if err != nil {
 		return nil, q, err
 	}
-	s.nodes = optionValue[[]any](a, nodesMember.Name)
-	if len(s.nodes) > 0 {
-		targets, err = s.resolveTargets(s.nodes)
+	if len(initial) > 0 {
+		targets, err = s.resolveTargets(initial)
 		if err != nil {
 			return nil, q, err
 		}
 	}
 	q, err = s.logQuery(a)
 	return targets, q, err
+}
+
+// initialNodes returns the nodes that the response waits for before its first line. If a followed stream names nodes
+// and also "all", the other peers join when they respond, so that a node that hangs delays nothing.
+func (s *logStream) initialNodes() []any {
+	named := slices.DeleteFunc(slices.Clone(s.nodes), func(name any) bool { return name == "all" })
+	if s.follows && len(named) > 0 && len(named) < len(s.nodes) {
+		return append(named, s.history.Node())
+	}
+	return s.nodes
 }
 
 // writeLocal writes the log lines of the local node.

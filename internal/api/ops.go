@@ -210,6 +210,12 @@ func (o *operations) methods() []rpc.Method {
 				{Name: "nodes", Kind: rpc.String, Doc: "nicks of nodes, separated by commas, or all"},
 				{Name: "method", Kind: rpc.String, Doc: "full name of the method"},
 				{Name: "params", Kind: rpc.Array, Secret: true, Optional: true, Doc: "the parameters of the method"},
+				{
+					Name:     "timeout",
+					Kind:     rpc.Int,
+					Optional: true,
+					Doc:      "if positive, the seconds after which a node counts as not responding; a slow link extends them",
+				},
 			},
 			Result: rpc.Result{
 				Kind: rpc.Array,

@@ -21,6 +21,12 @@ var applicationsMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names o
 
 var historyMember = rpc.Param{Name: "history", Kind: rpc.Boolean, Doc: "add the requests of the last hour, by minute"}
 
+var managedAppsMember = rpc.Param{
+	Name: "managed",
+	Kind: rpc.Boolean,
+	Doc:  "list the managed applications too, even without names",
+}
+
 // applicationNames returns the value of applicationsMember. It accepts "shop:*" for "shop".
 func applicationNames(a rpc.Args) []string {
 	names := optionTexts(a, applicationsMember.Name)
@@ -33,16 +39,20 @@ func applicationNames(a rpc.Args) []string {
 func (o *operations) appsMethod() rpc.Method {
 	return rpc.Method{
 		Name:   appsMethod,
-		Doc:    "List the applications that have replicas, with their desired and actual state in the cluster.",
+		Doc:    "List the applications with replicas and the named managed applications, with their desired and actual state.",
 		Access: rpc.Read,
-		Params: optionsParam(applicationsMember, historyMember),
+		Params: optionsParam(applicationsMember, historyMember, managedAppsMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the applications, sorted by name", Type: []ops.App(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			view, err := o.awaitReplicaView(ctx)
 			if err != nil {
 				return nil, err
 			}
-			apps, err := listApps(view, o.listCallerProblems(ctx), caller.From(ctx), applicationNames(a))
+			client, names := caller.From(ctx), applicationNames(a)
+			if len(names) == 0 && optionValue[bool](a, managedAppsMember.Name) {
+				names = visibleApplications(view, client)
+			}
+			apps, err := listApps(view, o.listCallerProblems(ctx), client, names)
 			if err != nil {
 				return nil, err
 			}
@@ -101,15 +111,22 @@ func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error
 	return view, nil
 }
 
-// listApps describes the named applications, or all that the caller may see if names is empty.
+// listApps describes the named applications. If names is empty, it describes all replicas that the caller may see, and
+// no managed process.
 func listApps(view *cluster.View, list doctor.List, client caller.Caller, names []string) ([]ops.App, error) {
 	isNamed := len(names) > 0
 	if !isNamed {
 		names = replicatedApplications(view)
+	} else if slices.ContainsFunc(names, func(name string) bool { return len(view.ManagedProcessesOf(name)) > 0 }) {
+		view = view.WithVerdicts()
 	}
 	apps := []ops.App{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		switch app := newApp(name, view.ProgramsOf(name), list, client); {
+		app := newApp(name, view.ProgramsOf(name), list, client)
+		if isNamed {
+			addManaged(&app, view, list, client)
+		}
+		switch {
 		case len(app.Programs) > 0:
 			apps = append(apps, app)
 		case !isNamed:
@@ -119,7 +136,7 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 		case !client.MayAccessAll(name):
 			return nil, outOfScopeFault(name)
 		default:
-			return nil, rpc.NewFault(rpc.BadName, name+" is not an application with replicas")
+			return nil, rpc.NewFault(rpc.BadName, name+" is not an application with replicas or rules")
 		}
 	}
 	return apps, nil
@@ -131,6 +148,22 @@ func replicatedApplications(view *cluster.View) (names []string) {
 		names = append(names, p.Name.Group)
 	}
 	return slices.Compact(names)
+}
+
+// visibleApplications returns the names of the applications in which the caller may see a replicated program or a
+// managed process. A name may appear several times.
+func visibleApplications(view *cluster.View, client caller.Caller) (names []string) {
+	for _, p := range view.Programs {
+		if _, isVisible := visibleReplicas(client, p); isVisible {
+			names = append(names, p.Name.Group)
+		}
+	}
+	for _, app := range view.Applications {
+		if len(visibleManaged(view, client, app.Name)) > 0 {
+			names = append(names, app.Name)
+		}
+	}
+	return names
 }
 
 // newApp describes an application by those of its programs that the caller may see.

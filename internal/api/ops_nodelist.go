@@ -49,6 +49,7 @@ func measureHost(stateDir string) ops.HostInfo {
 func (o *operations) listNodes(ctx context.Context) []ops.Node {
 	view := o.view()
 	replicas := countReplicasByNick(replicaView(o.scheduler), caller.From(ctx))
+	managed := countManagedByNick(view, caller.From(ctx))
 	targets, _ := o.resolveTargets([]any{"all"}) // The name "all" is always valid.
 	// The slice is preallocated, so that append does not move elements that goroutines are writing to.
 	nodes := make([]ops.Node, 0, len(targets))
@@ -73,6 +74,7 @@ func (o *operations) listNodes(ctx context.Context) []ops.Node {
 		}
 		if n.State == cluster.InstanceRunning.String() {
 			n.Replicas = new(replicas[t.name])
+			n.Managed = new(managed[t.name])
 		}
 		if t.problem != "" {
 			continue

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -42,6 +44,8 @@ func (o *operations) callNodes(ctx context.Context, targets []target, method str
 			if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 				responses[i].Code = fault.Code
 				responses[i].Error = fault.Text
+			} else if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				responses[i].Error = "it does not respond"
 			} else if err != nil {
 				responses[i].Error = err.Error()
 			}
@@ -86,8 +90,14 @@ func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	calls := ctx
+	if seconds := a.Int(3); seconds > 0 {
+		var cancel context.CancelFunc
+		calls, cancel = transit.WithTimeout(ctx, time.Duration(seconds)*time.Second)
+		defer cancel()
+	}
 	// If the request was canceled, the partial results must not be mistaken for responses of the nodes.
-	return o.callNodes(ctx, targets, m.Name, a.Array(2)...), ctx.Err()
+	return o.callNodes(calls, targets, m.Name, a.Array(2)...), ctx.Err()
 }
 
 // withNodesOption adds the option nodes to a method that returns a list. With that option, the method is called
@@ -112,8 +122,9 @@ func (o *operations) withNodeResponses(
 		if err != nil {
 			return nil, err
 		}
+		// An earlier release rejects a flag that it does not know, even if the flag is not set.
 		options := slices.DeleteFunc(slices.Clone(a.Struct(0)),
-			func(m rpc.Member) bool { return m.Name == nodesMember.Name })
+			func(m rpc.Member) bool { return m.Name == nodesMember.Name || m.Value == false })
 		for i, m := range options {
 			if m.Name == namesMember.Name {
 				options[i].Value = o.namesForPeers(m.Value.([]any))

@@ -11,12 +11,18 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+var managedStatusMember = rpc.Param{
+	Name: "managed",
+	Kind: rpc.Boolean,
+	Doc:  "return the managed processes of all nodes instead, each once and without its usage, as this node knows them",
+}
+
 func (o *operations) statusMethod() rpc.Method {
 	return o.withNodesOption(rpc.Method{
 		Name:   "ops.status",
 		Doc:    "Return the state and resource usage of processes.",
 		Access: rpc.Read,
-		Params: optionsParam(namesMember),
+		Params: optionsParam(namesMember, managedStatusMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "each process, by group and name", Type: []ops.ProcessStatus(nil)},
 		Fn:     func(_ context.Context, a rpc.Args) (any, error) { return o.status(a) },
 	},
@@ -24,9 +30,13 @@ func (o *operations) statusMethod() rpc.Method {
 }
 
 func (o *operations) status(a rpc.Args) ([]ops.ProcessStatus, error) {
-	names, err := o.selectNames(a, func(string) bool { return false })
+	wantsManaged := optionValue[bool](a, managedStatusMember.Name)
+	names, err := o.selectNames(a, func(name string) bool { return wantsManaged && o.inCluster(name) })
 	if err != nil {
 		return nil, err
+	}
+	if wantsManaged {
+		return o.managedStatus(names), nil
 	}
 	now, all := time.Now(), []ops.ProcessStatus{}
 	var standby standbyJobs

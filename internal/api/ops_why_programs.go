@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -81,14 +80,7 @@ func summarizeReplicas(p *cluster.ProgramView, replicas []cluster.ReplicaView) (
 		return process.Stopped.String(), []string{p.Name.String() + " has no replicas"}
 	}
 	for _, r := range replicas {
-		line := fmt.Sprintf("%s is %s", r.Name, replicaState(r))
-		if r.Nick != "" {
-			line += " on " + r.Nick
-		}
-		if r.Reason != "" {
-			line += ": " + r.Reason
-		}
-		lines = append(lines, line)
+		lines = append(lines, describeCopy(r.Name, replicaState(r), r.Nick, r.Reason))
 		if state == "" || state == process.Running.String() {
 			state = replicaState(r)
 		}

@@ -153,6 +153,9 @@ func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	if view := replicaView(o.scheduler); view.NamesApp(name) {
 		return len(memberNames(view, client, name)) > 0
 	}
+	if view := o.view(); view.NamesManagedApplication(name) {
+		return len(visibleManaged(view, client, name)) > 0
+	}
 	g, err := o.sup.Group(ns.Group)
 	if err != nil || !ns.WholeGroup() && ns.Group != ns.Process {
 		return false

@@ -26,6 +26,19 @@ func (h AppHealth) State() string {
 	return string(h)
 }
 
+// Combine returns the health of an application that consists of two parts with the healths h and other.
+func (h AppHealth) Combine(other AppHealth) AppHealth {
+	switch {
+	case h == other, other == AppStopped:
+		return h
+	case h == AppStopped:
+		return other
+	case h == AppDeploying, other == AppDeploying:
+		return AppDeploying
+	}
+	return AppDegraded
+}
+
 // JudgeApp returns the health of an app with the given programs and problems. A missing replica counts at once,
 // although it becomes an error only later. An app has no programs if its first deploy has failed.
 func JudgeApp(programs []*cluster.ProgramView, problems []Problem) AppHealth {

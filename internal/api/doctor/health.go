@@ -11,10 +11,7 @@ import (
 // [JudgeApp], it also counts a missing or unhealthy replica that is too recent to be in the list.
 func (l List) Health(p *cluster.ProgramView) (health, problemKey string) {
 	if problems := l.OfProgram(p); len(problems) > 0 {
-		if problems[0].Check == Flapping && problems[0].IsLeaseLost {
-			return Unstable.Traits().health, problems[0].Key()
-		}
-		return cmp.Or(problems[0].Check.Traits().health, string(problems[0].Severity)), problems[0].Key()
+		return problems[0].health(), problems[0].Key()
 	}
 	isUnknown := func(r cluster.ReplicaView) bool { return slices.Contains(l.Unknown, r.Nick) }
 	hasProcess := func(r cluster.ReplicaView) bool { return r.Info != nil && r.Info.PID != 0 }
@@ -29,4 +26,12 @@ func (l List) Health(p *cluster.ProgramView) (health, problemKey string) {
 		return "running", ""
 	}
 	return "scheduled", ""
+}
+
+// health returns the word for the condition of a program whose most severe problem is p.
+func (p Problem) health() string {
+	if p.Check == Flapping && p.IsLeaseLost {
+		return Unstable.Traits().health
+	}
+	return cmp.Or(p.Check.Traits().health, string(p.Severity))
 }

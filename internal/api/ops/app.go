@@ -1,8 +1,12 @@
 package ops
 
-import "github.com/supvisors/supvisors/internal/git"
+import (
+	"slices"
 
-// App is an application with replicas in the result of ops.apps.
+	"github.com/supvisors/supvisors/internal/git"
+)
+
+// App is an application with replicas or managed processes in the result of ops.apps.
 type App struct {
 	Name string `xmlrpc:"name"`
 	// Version is 0 for an application that was not deployed as an app.
@@ -29,12 +33,19 @@ type App struct {
 	Unknown []string `xmlrpc:"unknown,omitempty"`
 }
 
+// HasOnlyManaged reports whether the application has managed processes, and no program with replicas.
+func (a App) HasOnlyManaged() bool {
+	return len(a.Programs) > 0 && !slices.ContainsFunc(a.Programs, func(p AppProgram) bool { return !p.IsManaged })
+}
+
 // AppProgram is a program of an App. Stopped replicas and jobs count neither as desired nor as running.
 type AppProgram struct {
 	Name     string       `xmlrpc:"name"`
 	Desired  int          `xmlrpc:"desired"`
 	Running  int          `xmlrpc:"running"`
 	Replicas []AppReplica `xmlrpc:"replicas"`
+	// IsManaged is true if the program stands for one managed process. Replicas then has its current copies.
+	IsManaged bool `xmlrpc:"managed,omitempty"`
 	// Unhealthy counts the running replicas that fail a health check.
 	Unhealthy int `xmlrpc:"unhealthy"`
 	// Health and Problem are the results of doctor.List.Health.

@@ -21,6 +21,8 @@ type Node struct {
 	// Reason says why the node is down, or why some of its values are not known.
 	Reason   string `xmlrpc:"reason"`
 	Replicas *int   `xmlrpc:"replicas,omitempty"`
+	// Managed counts the managed processes that are up. Releases up to 0.5 do not send it.
+	Managed *int `xmlrpc:"managed,omitempty"`
 	// StoreError says why the node does not store counts, stops and secrets. It is normally empty.
 	StoreError string `xmlrpc:"store_error,omitempty"`
 	// IsReachedByMaster is true if the responding node has lost its link to the described node, but the Master has not.
@@ -45,7 +47,7 @@ func (n *Node) Survey(ctx context.Context, fetch func(context.Context) error) {
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 		n.Reason = fault.Text
 	} else if err != nil {
-		n.State, n.Replicas = "UNKNOWN", nil
+		n.State, n.Replicas, n.Managed = "UNKNOWN", nil, nil
 		n.Reason = "it does not respond"
 		if ctx.Err() == nil {
 			n.Reason += ": " + err.Error()
