@@ -84,15 +84,33 @@ func (s *statusReport) adviseOnOtherNodes(ctx context.Context, rows []statusRow)
 		return
 	}
 	remote := c.fetchRemoteProcesses(ctx, server.text("identifier"))
+	maps.DeleteFunc(remote, func(name string, _ []string) bool { return s.managed[name] })
 	for _, r := range rows {
 		if nodes := remote[r.namespec()]; r.isStopped() && nodes != nil && !c.replicas.Has(r.namespec()) {
 			c.advisef("%s: it runs on %s", r.namespec(), strings.Join(nodes, ", "))
 		}
 	}
 	if copies := slices.Concat(slices.Collect(maps.Values(remote))...); len(copies) > 0 && wantsAll(s.names) {
-		c.advisef("This list shows only the processes of node %s. Other nodes run %d more. "+
-			"To list them, run: supervisorctl status --nodes all",
-			server.text("nick_identifier"), len(copies))
+		scope := "node " + server.text("nick_identifier")
+		if len(s.managed) > 0 {
+			scope += " and those with rules"
+		}
+		c.advisef("This list shows only the processes of %s. Other nodes run %d more. "+
+			"To list them, run: supervisorctl status --nodes all", scope, len(copies))
+	}
+}
+
+// adviseOnAll tells a user at a terminal that the name all has not reached the other nodes of the cluster.
+func adviseOnAll(ctx context.Context, c *control, in *invocation) {
+	if !isTerminal(c.out) || !slices.Contains(in.names, "all") || in.text("nodes") != "" || c.cluster() != nil {
+		return
+	}
+	if nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info"); len(nodes) < 2 {
+		return
+	}
+	if server, err := c.callRecord(ctx, "supvisors.get_supvisors_state"); err == nil {
+		c.advisef("The name all means the processes of one node, here %s. To choose other nodes, add --nodes.",
+			server.text("nick_identifier"))
 	}
 }
 

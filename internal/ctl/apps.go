@@ -14,14 +14,15 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// showApps prints the applications with replicas. The exit status is 1 if one of them is degraded or down.
+// showApps prints the applications with replicas, and the managed applications that are named or go to a terminal. The
+// exit status is 1 if one of them is degraded or down, except for a managed application that is not named.
 func showApps(ctx context.Context, c *control, in *invocation) error {
-	apps, raw, err := fetchRaw[[]ops.App](ctx, c, "ops.apps", listOption("names", in.names))
+	apps, raw, err := c.fetchApps(ctx, in.names)
 	if err != nil {
 		return err
 	}
 	for _, app := range apps {
-		if app.State == "degraded" {
+		if app.State == "degraded" && (len(in.names) > 0 || !app.HasOnlyManaged()) {
 			c.exitStatus = exitGeneric
 		}
 	}
@@ -53,6 +54,17 @@ func showApps(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
+// fetchApps returns the result of ops.apps. For a terminal, it includes the managed applications.
+func (c *control) fetchApps(ctx context.Context, names []string) (apps []ops.App, raw any, err error) {
+	if _, isTerminal := c.terminalPage(); isTerminal && len(names) == 0 {
+		apps, raw, err = fetchRaw[[]ops.App](ctx, c, "ops.apps", rpc.Map{{Name: "managed", Value: true}})
+		if !isFault(err, rpc.IncorrectParameters) { // Releases up to 0.5 lack the option.
+			return apps, raw, err
+		}
+	}
+	return fetchRaw[[]ops.App](ctx, c, "ops.apps", listOption("names", names))
+}
+
 // printApp prints an element of the result of ops.apps. details has the programs by their names.
 func (c *control) printApp(app ops.App, details map[string]operation.Program) {
 	name := app.Name
@@ -67,7 +79,7 @@ func (c *control) printApp(app ops.App, details map[string]operation.Program) {
 			summary += fmt.Sprintf(", %d unhealthy", unhealthy)
 		}
 		switch p := details[shortName(name, program.Name)]; {
-		case p.IsJob:
+		case p.IsJob, program.NextRun != 0:
 			summary = "job"
 		case p.IsUneven:
 			summary += "; the spread is uneven: run supervisorctl rebalance " + name

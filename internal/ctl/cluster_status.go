@@ -245,6 +245,7 @@ func localStatus(ctx context.Context, c *control, in *invocation) error {
 		names := in.names
 		if slices.ContainsFunc(names, func(name string) bool { return matchProcesses(all, name) == nil }) {
 			programs, _ := c.fetchReplicas(ctx, nil) // After an error, such a name selects nothing.
+			names = c.fetchLocations(ctx).ExpandApplications(names)
 			names = slices.Compact(programs.Expand(programs.ExpandApps(names)))
 		}
 		for _, name := range names {

@@ -90,7 +90,8 @@ type command struct {
 	verb ops.Verb
 	// needsLocations is set if the command must know on which nodes the cluster's managed processes run.
 	needsLocations bool
-	// findsReplicas is set if the names in the arguments also select replicas on other nodes.
+	// findsReplicas is set if the names in the arguments also select replicas on other nodes. In a command that the
+	// client runs itself, the bare name of a managed application then selects its processes.
 	findsReplicas bool
 	// expandsApps is set if the bare name of an app means the same as "name:*". It requires findsReplicas.
 	expandsApps bool

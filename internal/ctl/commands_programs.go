@@ -57,6 +57,7 @@ var programsTopic = topic{
 			verb:            ops.Stop,
 			folderApp:       folderAppSuggested,
 			run:             runVerb,
+			addAdvice:       adviseOnAll,
 			maxArgs:         unlimited,
 		},
 		{
@@ -75,6 +76,7 @@ var programsTopic = topic{
 			verb:            ops.Restart,
 			folderApp:       folderAppSuggested,
 			run:             runVerb,
+			addAdvice:       adviseOnAll,
 			maxArgs:         unlimited,
 		},
 		{

@@ -46,8 +46,10 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 		case argProcess:
 			all = processNames(c.knownProcesses(ctx), strings.Contains(prefix, ":"))
 			all = append(all, c.completeReplicas(ctx, argProcess, all)...)
+			all = append(all, c.completeManaged(ctx, cmd, all)...)
 		case argApplication, argCount:
 			all = c.completeReplicas(ctx, kind, nil)
+			all = append(all, c.completeManaged(ctx, cmd, all)...)
 		case argRelease:
 			list, _ := fetch[ops.ReleaseStatus](ctx, c, "ops.releases") // After an error, completion offers nothing.
 			for _, version := range list.Releases {
@@ -119,6 +121,22 @@ func (c *control) completeReplicas(ctx context.Context, kind argumentKind, known
 			words = append(words, p.Group)
 		case !p.IsJob && !p.IsOnAllNodes:
 			words = append(words, p.Namespec()+"=")
+		}
+	}
+	slices.Sort(words)
+	return slices.DeleteFunc(slices.Compact(words), func(word string) bool { return slices.Contains(known, word) })
+}
+
+// completeManaged returns the names of the managed applications if a command accepts them, except for the known ones.
+// For a command that takes processes, it adds the managed processes of all nodes.
+func (c *control) completeManaged(ctx context.Context, cmd *command, known []string) (words []string) {
+	if !cmd.takesApplications() {
+		return nil
+	}
+	for name, l := range c.fetchLocations(ctx) {
+		words = append(words, l.Group)
+		if cmd.completes == argProcess {
+			words = append(words, name)
 		}
 	}
 	slices.Sort(words)

@@ -99,6 +99,8 @@ type control struct {
 	// replicas has the replicated programs that the command may concern, as they were when it began. It is nil unless
 	// the command sets findsReplicas.
 	replicas operation.Programs
+	// named has the processes of the managed applications that the command's arguments give by their bare names.
+	named operation.Locations
 
 	// unnamedJobs holds the scheduled jobs that the user did not name explicitly. A start only resumes the
 	// schedule of such a job, and does not run the job.
@@ -273,6 +275,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	c.printsJSON = in.text("output") == "json"
 	c.locations = nil
 	c.replicas = nil
+	c.named = nil
 	c.explainedNames = map[string]bool{}
 	c.reviewedNames = map[string]bool{}
 	c.assumeFolderApp(in)
@@ -331,6 +334,8 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 // dispatchToNodes runs a command on the server or on the nodes that --nodes selects.
 func (c *control) dispatchToNodes(ctx context.Context, in *invocation) error {
 	switch cmd := in.command; {
+	case cmd.name == "status" && in.text("nodes") == "all" && c.showsManagedOnce(in):
+		return showAllNodes(ctx, c, in)
 	case cmd.name == "status" && in.text("output") != "":
 		// With -o, a single ops.status call covers all nodes, and status matches the patterns itself.
 		other := *cmd

@@ -3,8 +3,8 @@ package ctl
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -14,19 +14,11 @@ import (
 )
 
 func showCrashes(ctx context.Context, c *control, in *invocation) error {
-	members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
-	if !ok {
+	nodes, err := c.selectEventNodes(ctx, in)
+	if err != nil || in.text("nodes") != "" && len(nodes) == 0 {
 		return err
 	}
-	nodes, err := c.nodesWithPast(ctx, in, in.names)
-	if err != nil {
-		return err
-	}
-	if len(nodes) > 0 {
-		members = append(listOption("nodes", nodes), members...)
-	}
-	reports, raw, err := fetchRaw[[]ops.CrashReport](ctx, c, "ops.crashes",
-		append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...))
+	reports, raw, err := c.fetchCrashes(ctx, in.names, nodes)
 	if err != nil {
 		return c.reportBadArgument(err)
 	}
@@ -34,9 +26,15 @@ func showCrashes(ctx context.Context, c *control, in *invocation) error {
 		return c.printJSON(raw)
 	}
 	for _, r := range reports {
-		c.printEvent(in, r.Time, r.Node, r.Text)
+		c.printEvent(in, r.Time, r.Node, r.Text, c.namesEventNodes(in, nodes))
 	}
 	return nil
+}
+
+// fetchCrashes returns the crashes of the named processes on some nodes, newest first.
+func (c *control) fetchCrashes(ctx context.Context, names, nodes []string) (_ []ops.CrashReport, raw any, err error) {
+	options := append(listOption("names", names), listOption("nodes", nodes)...)
+	return fetchRaw[[]ops.CrashReport](ctx, c, "ops.crashes", options)
 }
 
 func showCrash(ctx context.Context, c *control, in *invocation) error {
@@ -53,18 +51,31 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 			return nil
 		}
 	}
-	if c.node == "" && c.serverNode != "" {
-		return c.showCrashInContext(ctx, in, number)
+	if c.node != "" {
+		return c.showCrashOnNode(ctx, in, number)
 	}
-	if name := in.names[0]; name != "all" && !operation.IsPattern(name) {
-		nodes, err := c.nodesWithPast(ctx, in, in.names[:1])
-		if err != nil {
+	nodes, err := c.evidenceNodes(ctx, in)
+	if err != nil {
+		return err
+	}
+	word := in.names[0]
+	if c.isNamedApplication(word) || !operation.IsPattern(word) && c.replicas.Has(c.replicas.ExpandApps(in.names)[0]) {
+		return c.showClusterCrash(ctx, in, word, nodes, number)
+	}
+	if c.serverNode != "" {
+		return c.showCrashInContext(ctx, in, nodes, number)
+	}
+	names, err := c.selectCrashed(ctx, word, nodes)
+	for _, name := range names {
+		if err := c.showClusterCrash(ctx, in, name, nodes, number); err != nil {
 			return err
 		}
-		if len(nodes) > 0 {
-			return c.showReplicaCrash(ctx, in, nodes, number)
-		}
 	}
+	return err
+}
+
+// showCrashOnNode implements the command crash for the one node that c addresses.
+func (c *control) showCrashOnNode(ctx context.Context, in *invocation, number int) error {
 	c.replicas = nil // A pattern selects only processes of the addressed node, which has their reports.
 	names, err := c.expandPatterns(ctx, familyNative, in.names[:1])
 	for _, name := range names {
@@ -75,37 +86,62 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 	return err
 }
 
-// showCrashInContext implements the command crash for all nodes. The crashes of replicas are counted across the nodes.
-// For a pattern or another process, each node prints its own report.
-func (c *control) showCrashInContext(ctx context.Context, in *invocation, number int) error {
-	nodes, err := c.respondingNodes(ctx)
+// selectCrashed returns the processes for which the command crash prints a report each. A pattern or a group selects
+// among the processes of the server, and among those that have crashed on any of the nodes.
+func (c *control) selectCrashed(ctx context.Context, word string, nodes []string) ([]string, error) {
+	if !operation.IsPattern(word) && !process.ParseNamespec(word).WholeGroup() {
+		return []string{word}, nil
+	}
+	infos, err := c.allProcesses(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	name := in.names[0]
-	reports, err := fetch[[]ops.CrashReport](ctx, c, "ops.crashes",
-		append(listOption("names", in.names[:1]), listOption("nodes", nodes)...))
-	isOfReplicas := c.replicas.Has(c.replicas.ExpandApps(in.names)[0])
-	if err == nil && len(reports) > 0 {
-		// A node without a report would print an error.
-		nodes = nodesOf(reports, func(r ops.CrashReport) string { return r.Node })
-		isOfReplicas = isOfReplicas || reports[0].Name != process.ParseNamespec(name).String()
+	reports, _, err := c.fetchCrashes(ctx, []string{word}, nodes)
+	if err != nil {
+		return nil, c.reportBadArgument(err)
 	}
-	if isOfReplicas && !operation.IsPattern(name) {
-		return c.showReplicaCrash(ctx, in, nodes, number)
+	var known []string
+	for _, info := range infos {
+		known = append(known, info.namespec())
 	}
-	in.set(&nodesFlag, strings.Join(nodes, ","))
-	return c.runOnSelectedNodes(ctx, in)
+	for _, r := range reports {
+		known = append(known, r.Name)
+	}
+	slices.Sort(known)
+	return operation.SelectNames(slices.Compact(known), []string{word}), nil
 }
 
-// showReplicaCrash prints one crash of a replica, a program or an app. It counts the crashes on all the given nodes.
-func (c *control) showReplicaCrash(ctx context.Context, in *invocation, nodes []string, number int) error {
-	options := append(listOption("names", in.names[:1]), listOption("nodes", nodes)...)
-	switch reports, raw, err := fetchRaw[[]ops.CrashReport](ctx, c, "ops.crashes", options); {
+// showCrashInContext implements the command crash for a saved login, with which each line begins with its node. The
+// crashes of a managed process are counted across the nodes. Otherwise each node prints its own report.
+func (c *control) showCrashInContext(ctx context.Context, in *invocation, nodes []string, number int) error {
+	name := in.names[0]
+	reports, _, err := c.fetchCrashes(ctx, in.names[:1], nodes)
+	if err == nil && len(reports) > 0 {
+		namesSeveral := reports[0].Name != process.ParseNamespec(name).String() // It may be a removed app.
+		if namesSeveral && !operation.IsPattern(name) {
+			return c.showClusterCrash(ctx, in, name, nodes, number)
+		}
+		// A node without a report would print an error.
+		nodes = nodesOf(reports, func(r ops.CrashReport) string { return r.Node })
+	}
+	if _, isManaged := c.fetchLocations(ctx).Find(name); isManaged && number <= len(reports) {
+		node := reports[number-1].Node
+		ofNode := slices.DeleteFunc(reports[:number], func(r ops.CrashReport) bool { return r.Node != node })
+		nodes, in.names = []string{node}, []string{name, strconv.Itoa(len(ofNode))}
+	}
+	return c.runOnNodes(ctx, in, nodes, len(nodes) > 1)
+}
+
+// showClusterCrash prints one crash of the processes that a name selects. It counts the crashes on all the given nodes.
+func (c *control) showClusterCrash(ctx context.Context, in *invocation, name string, nodes []string, number int) error {
+	switch reports, raw, err := c.fetchCrashes(ctx, []string{name}, nodes); {
 	case err != nil:
 		return c.reportBadArgument(err)
 	case number > len(reports):
-		c.failUnknownName(exitGeneric, "%s: ERROR (no such crash report)", in.names[0])
+		if c.isNamedApplication(name) {
+			name = process.ParseNamespec(name).Group
+		}
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such crash report)", name)
 	case c.printsJSON:
 		return c.printJSON(rawItems(raw)[number-1])
 	default:

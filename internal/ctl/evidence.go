@@ -2,8 +2,8 @@ package ctl
 
 import (
 	"context"
+	"maps"
 	"slices"
-	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -12,67 +12,70 @@ import (
 
 // This file chooses the nodes from which logs, crash, crashes and history read if the user has named none.
 
-// mayHaveMoved reports whether any node may have records of the selected processes. This is true for replicas,
-// and for names that select no process now, such as a program that a deploy has removed.
-func (c *control) mayHaveMoved(ctx context.Context, words []string) (bool, error) {
-	if len(words) == 0 || c.node != "" {
+// silenceSeconds is how long a command that only reads waits for a node before it continues without that node.
+const silenceSeconds = 2
+
+// evidenceNodes returns the nodes that respond and admit the user, if a command reads the whole cluster. It names the
+// other nodes on standard error. It returns nil if the command reads the server, or the nodes of --nodes.
+func (c *control) evidenceNodes(ctx context.Context, in *invocation) ([]string, error) {
+	if isWhole, err := c.readsWholeCluster(ctx, in); !isWhole {
+		return nil, err
+	}
+	responses, err := c.askPromptly(ctx, "all", "supervisor.getState")
+	if isFault(err, rpc.UnknownMethod) { // The server cannot forward calls.
+		return nil, nil
+	}
+	return answeringNodes(c.dropFailedNodes(responses)), err
+}
+
+// readsWholeCluster decides the scope of a command without --nodes. Only history and logs can stay on the server, for
+// the sake of scripts. They do so if the output is piped, and any names select only plain processes of the server.
+func (c *control) readsWholeCluster(ctx context.Context, in *invocation) (bool, error) {
+	switch {
+	case in.text("nodes") != "":
+		return false, nil
+	case in.name == "crash", in.name == "crashes", c.serverNode != "", isTerminal(c.out):
+		return true, nil
+	case len(in.names) == 0:
 		return false, nil
 	}
-	words = c.replicas.ExpandApps(words)
-	if slices.ContainsFunc(words, c.replicas.Has) {
-		return true, nil
-	}
-	known, err := c.knownNames(ctx)
+	infos, err := c.allProcesses(ctx)
 	if err != nil {
 		return false, err
 	}
-	selected := operation.SelectNames(slices.Concat(known, c.replicas.Names()), c.replicas.Expand(words))
-	return slices.ContainsFunc(selected, func(name string) bool {
-		return c.replicas.Has(name) || !slices.Contains(known, name)
-	}), nil
-}
-
-// knownNames returns the names of the server's processes, and of the managed processes whose logs are on other nodes.
-func (c *control) knownNames(ctx context.Context) ([]string, error) {
-	names := c.locations.Names(func(l operation.Location) bool { return len(l.LogNodes()) > 0 })
-	infos, err := c.allProcesses(ctx)
+	var plain []string
 	for _, info := range infos {
-		names = append(names, info.namespec())
+		if _, isManaged := c.locations[info.namespec()]; !isManaged && !c.replicas.Has(info.namespec()) {
+			plain = append(plain, info.namespec())
+		}
 	}
-	return names, err
+	known := slices.Concat(plain, c.replicas.Names(), slices.Sorted(maps.Keys(c.locations)))
+	selected := operation.SelectNames(known, c.replicas.Expand(c.replicas.ExpandApps(in.names)))
+	return slices.ContainsFunc(selected, func(name string) bool { return !slices.Contains(plain, name) }), nil
 }
 
-// respondingNodes returns the nodes that respond, and warns of each other node.
-func (c *control) respondingNodes(ctx context.Context) ([]string, error) {
-	responses, _, err := c.callAllNodes(ctx, "supervisor.getState")
-	return answeringNodes(responses), err
+// askPromptly calls a method without arguments on some nodes, and waits only briefly for a silent node. The server
+// measures the time, because only it knows whether the link to that node is slow.
+func (c *control) askPromptly(ctx context.Context, nodes, method string) ([]ops.NodeAnswer, error) {
+	responses, err := fetch[[]ops.NodeAnswer](ctx, c, "ops.on", nodes, method, []any{}, silenceSeconds)
+	if isFault(err, rpc.IncorrectParameters) { // Releases up to 0.5 take no timeout.
+		return fetch[[]ops.NodeAnswer](ctx, c, "ops.on", nodes, method)
+	}
+	return responses, err
 }
 
-// nodesWithPast returns all nodes that respond if the user has named no node and the processes may have moved.
-// Otherwise it returns nil.
-func (c *control) nodesWithPast(ctx context.Context, in *invocation, words []string) ([]string, error) {
-	if in.text("nodes") != "" {
-		return nil, nil
+// dropFailedNodes returns the responses with a value, and warns of each other node. Scripts get no warning about a node
+// that refuses the login, because the user is not meant to read that node.
+func (c *control) dropFailedNodes(all []ops.NodeAnswer) (responses []ops.NodeAnswer) {
+	for _, response := range all {
+		switch {
+		case response.Error == "":
+			responses = append(responses, response)
+		case response.Code == rpc.Forbidden:
+			c.advisef("%s is left out: %s", response.Node, response.Error)
+		default:
+			c.notef("warning: %s is left out: %s", response.Node, response.Error)
+		}
 	}
-	if mayHaveMoved, err := c.mayHaveMoved(ctx, words); !mayHaveMoved {
-		return nil, err
-	}
-	return c.respondingNodes(ctx)
-}
-
-// widenHistory selects all nodes for the command history if the server has no record about the named replicas.
-func (c *control) widenHistory(ctx context.Context, in *invocation) error {
-	if in.text("nodes") != "" || len(in.names) == 0 {
-		return nil
-	}
-	newest, err := fetch[[]ops.HistoryRecord](ctx, c, "ops.history",
-		append(listOption("names", in.names), rpc.Member{Name: "n", Value: 1}))
-	if len(newest) > 0 || err != nil && !isFault(err, rpc.BadName) {
-		return err
-	}
-	nodes, err := c.nodesWithPast(ctx, in, in.names)
-	if len(nodes) > 1 {
-		in.set(&nodesFlag, strings.Join(nodes, ","))
-	}
-	return err
+	return responses
 }

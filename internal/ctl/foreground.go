@@ -34,6 +34,15 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	if c.replicas.Has(name) {
 		return c.attachReplica(ctx, name)
 	}
+	switch members := c.namedMembers(name); {
+	case len(members) > 1:
+		c.fail(exitGeneric, "%s: ERROR (more than one process: %s)", name, strings.Join(members, ", "))
+		return nil
+	case len(members) == 1:
+		addressed := c.node
+		defer func() { c.node = addressed }()
+		name, c.node = members[0], c.nodeOfMember(members[0])
+	}
 	if l, _ := c.locations.Find(name); l.IsRemote() && c.node == "" {
 		c.fail(exitGeneric, "ERROR: process runs on %s; run fg there", strings.Join(l.Running, ", "))
 		return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,86 +13,43 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// followWait is the number of seconds for which the daemon may hold a long poll while there are no new records.
-const followWait = 30
-
 func showHistory(ctx context.Context, c *control, in *invocation) error {
-	if err := c.widenHistory(ctx, in); err != nil {
+	nodes, err := c.selectEventNodes(ctx, in)
+	if err != nil || in.text("nodes") != "" && len(nodes) == 0 {
 		return err
 	}
-	nodes := in.text("nodes")
-	if nodes == "" || !in.isSet("follow") {
-		members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
-		if !ok {
-			return err
-		}
-		return c.printHistory(ctx, in, members)
+	h := historyReader{c: c, in: in, namesNodes: c.namesEventNodes(in, nodes)}
+	if len(nodes) > 1 && !h.namesNodes && !c.printsJSON {
+		// Scripts have always received the nodes if the server has no record of its own.
+		own, _ := fetch[[]ops.HistoryRecord](ctx, c, "ops.history", append(listOption("names", in.names), newestOnly))
+		h.namesNodes = len(own) == 0
 	}
-	known := rpc.Map{{Name: "names", Value: toAnySlice(in.names)}, {Name: "nodes", Value: nodes}, {Name: "n", Value: 1}}
-	// This call checks the names against all selected nodes at once, because a single node may know only some
-	// of them.
-	if _, err := fetch[[]ops.HistoryRecord](ctx, c, "ops.history", known); err != nil {
-		return c.reportBadArgument(err)
+	if in.isSet("follow") {
+		return h.follow(ctx, nodes)
 	}
-	members := slices.DeleteFunc(slices.Clone(in.rpcOptions), func(m rpc.Member) bool { return m.Name == "nodes" })
-	return c.streamOnNodes(ctx, nodes, func(one *control) error {
-		return one.printHistory(ctx, in, append(slices.Clone(members), rpc.Member{Name: "nodes", Value: one.node}))
-	})
+	_, err = h.printPast(ctx, nodes)
+	return c.reportBadArgument(err)
 }
 
-// printHistory prints the history records that match the options in members. With -f, it keeps printing new
-// records.
-func (c *control) printHistory(ctx context.Context, in *invocation, members rpc.Map) error {
-	params := append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...)
-	last := 0
-	if in.isSet("follow") {
-		newest, err := fetch[[]ops.HistoryRecord](ctx, c, "ops.history", rpc.Map{{Name: "n", Value: 1}})
-		if err != nil {
-			return err
-		}
-		for _, r := range newest {
-			last = r.ID
-		}
+// selectEventNodes returns the nodes that history or crashes reads. Without --nodes, nil stands for the server.
+func (c *control) selectEventNodes(ctx context.Context, in *invocation) ([]string, error) {
+	if selection := in.text("nodes"); selection != "" {
+		return c.reachableNodes(ctx, selection)
 	}
-	for first := true; first || in.isSet("follow"); first = false {
-		request := params
-		// The limit -n applies only to past records, so later requests omit it.
-		if !first {
-			request = slices.DeleteFunc(slices.Clone(params), func(m rpc.Member) bool { return m.Name == "n" })
-			request = append(request, rpc.Member{Name: "after", Value: last},
-				rpc.Member{Name: "wait", Value: followWait})
-		}
-		records, raw, err := fetchRaw[[]ops.HistoryRecord](ctx, c, "ops.history", request)
-		// After a connection error, the request is retried once, because the daemon may be restarting.
-		if _, refused := asFault(err); err != nil && !refused && !first && ctx.Err() == nil {
-			pause(ctx)
-			records, raw, err = fetchRaw[[]ops.HistoryRecord](ctx, c, "ops.history", request)
-		}
-		if c.node != "" && isFault(err, rpc.BadName) {
-			return nil
-		}
-		if err != nil {
-			return c.reportBadArgument(err)
-		}
-		// The daemon treats n=0 as no limit, but the user wants no past records.
-		if first && in.flagValues["n"] == 0 {
-			continue
-		}
-		for i, r := range records {
-			last = max(last, r.ID)
-			if !c.printsJSON {
-				c.printEvent(in, r.Time, r.Node, r.Text)
-			} else if err := c.printJSON(rawItems(raw)[i]); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return c.evidenceNodes(ctx, in)
+}
+
+// namesEventNodes reports whether each line of history or crashes names its node.
+func (c *control) namesEventNodes(in *invocation, nodes []string) bool {
+	return in.text("nodes") != "" || c.serverNode != "" || len(nodes) > 1 && isTerminal(c.out)
 }
 
 // printEvent prints the line for a record of the history or for a crash.
-func (c *control) printEvent(in *invocation, at, node, text string) {
-	c.printf("%s %s%s", formatTime(at, in.isSet("utc")), in.nodePrefix(node), console.Sanitize(text))
+func (c *control) printEvent(in *invocation, at, node, text string, namesNode bool) {
+	if namesNode {
+		text = node + " " + text
+	}
+	c.printf("%s %s", formatTime(at, in.isSet("utc")), console.Sanitize(text))
 }
 
 // nodePrefix returns the node followed by a space if --nodes was given, and otherwise "".
@@ -165,14 +121,14 @@ func (c *control) printExplanation(explanation view.Explanation) {
 	}
 }
 
-// explainTroubledApp returns the explanation of a whole app if words select one that has problems. Otherwise, and for
-// JSON, it returns nil, and the command "why" explains each process.
+// explainTroubledApp returns the explanation of a whole app or named application that has problems. Otherwise, and
+// for JSON, it returns nil, and the command "why" explains each process.
 func (c *control) explainTroubledApp(ctx context.Context, words []string) *view.Explanation {
 	if len(words) != 1 || c.node != "" || c.printsJSON {
 		return nil
 	}
 	app := strings.TrimSuffix(words[0], ":*")
-	if slices.Contains(c.replicas.ExpandApps([]string{app}), app) {
+	if !c.isApp(app) && !c.isNamedApplication(words[0]) {
 		return nil
 	}
 	explanation, err := fetch[view.Explanation](ctx, c, "ops.why", app)

@@ -35,38 +35,12 @@ func (c *control) followOnNodes(ctx context.Context, nodes, name, channel, prefi
 	if err != nil {
 		return err
 	}
+	logs.names = c.expandApplications(ctx, logs.names)
 	if prefix != "" {
 		logs.flagValues[prefix] = true
 	}
 	c.printf("%s", followBanner)
 	return mergeLogs(ctx, c, logs)
-}
-
-// nodesWithLogs returns the nodes that have the current output of the processes that words select, which are not
-// replicas. It returns nil if that is only the server.
-func (c *control) nodesWithLogs(ctx context.Context, words []string) ([]string, error) {
-	elsewhere := c.locations.Names(func(l operation.Location) bool { return len(l.LogNodes()) > 0 })
-	if len(words) == 0 || len(elsewhere) == 0 {
-		return nil, nil
-	}
-	known, err := c.knownNames(ctx)
-	if err != nil {
-		return nil, err
-	}
-	server := c.locations[elsewhere[0]].Server
-	var nodes []string
-	for _, name := range operation.SelectNames(known, words) {
-		if there := c.locations[name].LogNodes(); len(there) > 0 {
-			nodes = append(nodes, there...)
-		} else {
-			nodes = append(nodes, server)
-		}
-	}
-	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
-	if slices.Equal(nodes, []string{server}) {
-		return nil, nil
-	}
-	return nodes, nil
 }
 
 // selectLogNodes returns the nodes that the command logs should read, as a value of --nodes, and those of them that
@@ -75,20 +49,11 @@ func (c *control) selectLogNodes(ctx context.Context, in *invocation) (selection
 	selection = in.text("nodes")
 	if selection == "" {
 		c.noteUnplacedReplicas(in.names)
-		// With a context, no result may depend on the server. A managed process may move while it is followed.
-		if c.serverNode != "" || in.isSet("follow") && c.selectsManaged(in.names) {
-			responding, err = c.respondingNodes(ctx)
-		} else {
-			responding, err = c.nodesWithPast(ctx, in, in.names)
-		}
-		if err != nil || len(responding) > 0 {
-			return "all", responding, err
-		}
-		nodes, err := c.nodesWithLogs(ctx, in.names)
-		if len(nodes) == 0 {
+		responding, err = c.evidenceNodes(ctx, in)
+		if len(responding) == 0 {
 			return "", nil, err
 		}
-		selection = strings.Join(nodes, ",")
+		return "all", responding, nil
 	}
 	responding, err = c.reachableNodes(ctx, selection)
 	return selection, responding, err

@@ -39,7 +39,8 @@ func (c *control) expandPatterns(
 			names = append(names, info.namespec())
 		}
 		// Managed processes and replicas on other nodes are added, because the server may lack them.
-		for _, name := range append(c.locations.Names(operation.Location.IsRemote), c.replicas.Names()...) {
+		remote := c.locations.Names(operation.Location.IsRemote)
+		for _, name := range slices.Concat(remote, slices.Sorted(maps.Keys(c.named)), c.replicas.Names()) {
 			if c.node == "" && !slices.Contains(names, name) {
 				names = append(names, name)
 			}

@@ -33,11 +33,31 @@ func listNodes(ctx context.Context, c *control, in *invocation) error {
 		return c.printJSON(nodes)
 	}
 	if page, isTerminal := c.terminalPage(); isTerminal {
-		page.Table("", nodeRows(nodes, ops.FormatSize))
+		page.Table("", withManagedColumn(nodeRows(nodes, ops.FormatSize), nodes))
 	} else {
 		c.printColumns(nodeRows(nodes, formatSize)) // Each cell before the note is one word.
 	}
 	return nil
+}
+
+// withManagedColumn adds the numbers of managed processes after those of the replicas, if any node runs such a process.
+func withManagedColumn(rows [][]string, nodes []ops.Node) [][]string {
+	if !slices.ContainsFunc(nodes, func(n ops.Node) bool { return n.Managed != nil && *n.Managed > 0 }) {
+		return rows
+	}
+	column := slices.Index(rows[0], "REPLICAS") + 1
+	rows[0] = slices.Insert(rows[0], column, "MANAGED")
+	for i, n := range nodes {
+		rows[i+1] = slices.Insert(rows[i+1], column, formatCount(n.Managed))
+	}
+	return rows
+}
+
+func formatCount(count *int) string {
+	if count == nil {
+		return unknownCell
+	}
+	return strconv.Itoa(*count)
 }
 
 func nodeRows(nodes []ops.Node, formatBytes func(float64) string) [][]string {
@@ -49,12 +69,9 @@ func nodeRows(nodes []ops.Node, formatBytes func(float64) string) [][]string {
 	}
 	rows := [][]string{{"NODE", "STATE", "VERSION", "REPLICAS", "FREE-MEMORY", "FREE-DISK", ""}}
 	for _, n := range nodes {
-		version, replicas := cmp.Or(n.Version, unknownCell), unknownCell
+		version, replicas := cmp.Or(n.Version, unknownCell), formatCount(n.Replicas)
 		if n.Commit != "" {
 			version += "+" + n.Commit[:min(len(n.Commit), 7)]
-		}
-		if n.Replicas != nil {
-			replicas = strconv.Itoa(*n.Replicas)
 		}
 		var notes []string
 		if n.IsMaster {

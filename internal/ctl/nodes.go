@@ -145,31 +145,6 @@ func (c *control) callViaServer(ctx context.Context, method string, out any, arg
 	return rpc.Assign(out, value)
 }
 
-// streamOnNodes runs an endless command, such as "history -f", on several nodes concurrently. Lines from
-// different nodes do not interleave.
-func (c *control) streamOnNodes(ctx context.Context, nodes string, run func(*control) error) error {
-	reachable, err := c.reachableNodes(ctx, nodes)
-	if err != nil || len(reachable) == 0 {
-		return err
-	}
-	ctx, end := context.WithCancel(ctx)
-	defer end()
-	out := &syncWriter{w: c.out}
-	ended := make(chan error, len(reachable))
-	for _, name := range reachable {
-		nodeControl := *c
-		nodeControl.node = name
-		nodeControl.out = out
-		go func() { ended <- run(&nodeControl) }()
-	}
-	for range reachable {
-		if err := <-ended; err != nil {
-			return err
-		}
-	}
-	return ctx.Err()
-}
-
 // syncWriter serializes concurrent writes to w.
 type syncWriter struct {
 	mu sync.Mutex

@@ -35,10 +35,11 @@ func pid(ctx context.Context, c *control, in *invocation) error {
 }
 
 func (c *control) pidOf(ctx context.Context, name string) error {
-	if c.replicas.Has(name) {
+	if c.replicas.Has(name) || c.isNamedApplication(name) {
 		return c.printReplicaPIDs(ctx, name)
 	}
-	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
+	node := c.nodeOfMember(name)
+	info, err := c.forNode(node).callRecord(ctx, "supervisor.getProcessInfo", name)
 	switch {
 	case isFault(err, rpc.BadName):
 		c.failUnknownName(exitGeneric, "No such process %s", name)
@@ -50,6 +51,8 @@ func (c *control) pidOf(ctx context.Context, name string) error {
 	if info.number("pid") == 0 {
 		c.exitStatus = exitNotRunning
 		c.noteRemote(ctx, name)
+	} else if node != c.node {
+		c.notef("%s runs on %s", name, node)
 	}
 	return nil
 }
@@ -66,8 +69,8 @@ func (c *control) noteRemote(ctx context.Context, name string) {
 	}
 }
 
-// printReplicaPIDs implements pid for a name that concerns replicas. It names other nodes on standard error,
-// because a process ID means something else on this host.
+// printReplicaPIDs implements pid for a name that concerns replicas or a named application. It names other nodes on
+// standard error, because a process ID means something else on this host.
 func (c *control) printReplicaPIDs(ctx context.Context, name string) error {
 	others, err := c.otherMembers(ctx, name)
 	for _, other := range others {

@@ -15,7 +15,8 @@ func (c *control) fetchReplicas(ctx context.Context, groups []string) (operation
 }
 
 // loadReplicas sets c.replicas to the programs that the arguments of a command may select. If the command sets
-// expandsApps, it also replaces the names of apps in the arguments.
+// expandsApps, it also replaces the names of apps in the arguments. It replaces the names of managed applications,
+// unless the daemon resolves the names of the command.
 func (c *control) loadReplicas(ctx context.Context, in *invocation) (err error) {
 	c.replicas = nil
 	words := in.names[min(max(in.firstPatternArg-1, 0), len(in.names)):]
@@ -28,9 +29,13 @@ func (c *control) loadReplicas(ctx context.Context, in *invocation) (err error) 
 	if c.limitsNames(in) {
 		c.replicas = c.replicas.WithoutLocalNames(words)
 	}
-	if in.expandsApps {
-		in.names = slices.Concat(in.names[:len(in.names)-len(words)], c.replicas.ExpandApps(words))
+	if in.verb == "" && in.takesApplications() {
+		words = c.expandApplications(ctx, words)
 	}
+	if in.expandsApps {
+		words = c.replicas.ExpandApps(words)
+	}
+	in.names = slices.Concat(in.names[:len(in.names)-len(words)], words)
 	return err
 }
 
@@ -68,10 +73,14 @@ func (c *control) requireReplicas(word string) (found []operation.Replica, isKno
 	return found, isKnown
 }
 
-// otherMembers returns the node's processes that "group:*" selects beside the replicas. It returns nil for other names.
+// otherMembers returns the node's processes that "group:*" selects beside the replicas. For a named application, these
+// are its managed processes on any node. It returns nil for other names.
 func (c *control) otherMembers(ctx context.Context, word string) ([]string, error) {
 	if !operation.IsSelection(word) {
 		return nil, nil
+	}
+	if members := c.namedMembers(word); len(members) > 0 && c.node == "" {
+		return members, nil
 	}
 	return operation.LocalMembers(ctx, c.callNode, c.node, word, c.replicas)
 }

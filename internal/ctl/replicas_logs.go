@@ -24,7 +24,8 @@ func replicaLogNodes(replicas []operation.Replica) (nodes []string) {
 	return slices.Compact(slices.Sorted(slices.Values(nodes)))
 }
 
-// tailReplicas implements tail for a name that concerns replicas. The logs of several processes get a header each.
+// tailReplicas implements tail for a name that concerns replicas or a named application. The logs of several processes
+// get a header each.
 func (c *control) tailReplicas(ctx context.Context, modifier, name, channel string) error {
 	found, _ := c.requireReplicas(name)
 	others, err := c.otherMembers(ctx, name)
@@ -32,6 +33,9 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		return err
 	}
 	isMany := len(found)+len(others) > 1
+	if modifier == "-f" && c.isNamedApplication(name) {
+		return c.followOnNodes(ctx, "", name, channel, "")
+	}
 	if nodes := replicaLogNodes(found); modifier == "-f" && len(nodes) > 0 {
 		switch {
 		case isMany:
@@ -41,13 +45,16 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		}
 	}
 	c.emptyLogs = 0
+	addressed := c.node
 	for _, other := range others {
 		c.printDiagnostic("==> %s <==", console.Sanitize(other))
-		if err := c.tailProcess(ctx, modifier, other, channel); err != nil {
+		c.node = c.nodeOfMember(other)
+		err := c.tailProcess(ctx, modifier, other, channel)
+		c.node = addressed
+		if err != nil {
 			return err
 		}
 	}
-	addressed := c.node
 	for _, r := range found {
 		switch {
 		case r.Node == "":
@@ -66,7 +73,7 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		}
 	}
 	if c.emptyLogs > 0 && c.emptyLogs == len(found)+len(others) {
-		if len(found) > 0 && found[0].Program.HasBareName {
+		if len(found) > 0 && found[0].Program.HasBareName || c.isNamedApplication(name) {
 			name = strings.TrimSuffix(name, ":*") // A shell may reject the asterisk.
 		}
 		c.advisef("%s has no output on %s. To see both stdout and stderr, write: logs %[1]s", name, channel)

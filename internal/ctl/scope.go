@@ -195,8 +195,11 @@ func (c *control) readFromAllNodes(ctx context.Context, in *invocation) error {
 		in.set(&nodesFlag, "all")
 		return c.dispatchToNodes(ctx, in)
 	}
-	if in.name == "logs" || in.name == "crash" { // These commands choose their nodes themselves.
+	if slices.Contains([]string{"logs", "history", "crash", "crashes"}, in.name) { // evidenceNodes chooses their nodes.
 		return c.dispatchToNodes(ctx, in)
+	}
+	if in.name == "status" && c.showsManagedOnce(in) {
+		return showAllNodes(ctx, c, in)
 	}
 	responses, isComplete, err := c.callAllNodes(ctx, "supervisor.getState")
 	if err != nil {

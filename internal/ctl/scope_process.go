@@ -12,7 +12,7 @@ import (
 )
 
 // nodeStep is the part of a command that goes to one node. An empty node leaves the choice to the command itself,
-// which follows managed processes and replicas.
+// which follows managed processes, their applications and replicas.
 type nodeStep struct {
 	node  string
 	names []string
@@ -32,10 +32,7 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 	known := slices.AppendSeq(c.replicas.Names(), maps.Keys(byName))
 	slices.Sort(known)
 	known = slices.Compact(known)
-	words := in.names[first:end]
-	if slices.ContainsFunc(words, operation.IsPattern) {
-		words = operation.SelectNames(known, c.replicas.Expand(words))
-	}
+	words := c.expandClusterPatterns(in.names[first:end], known)
 	if takesOneName && len(words) > 1 {
 		c.fail(exitGeneric, "%s: ERROR (more than one process: %s)", in.names[0], strings.Join(words, ", "))
 		return nil
@@ -67,6 +64,34 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 		c.failIfSelectionIsPartial(in.names[first:], byName)
 	}
 	return nil
+}
+
+// expandClusterPatterns replaces the patterns among words with the known names that they select. The bare name of an app
+// or an application stays, followed by the exclusions, because only the daemon knows what it means to start all of it.
+func (c *control) expandClusterPatterns(words, known []string) []string {
+	if !slices.ContainsFunc(words, operation.IsPattern) {
+		return words
+	}
+	var bare, exclusions, others []string
+	for _, word := range words {
+		switch {
+		case strings.HasPrefix(word, "!"):
+			exclusions = append(exclusions, word)
+		case c.isApp(word), c.locations.IsApplication(word):
+			bare = append(bare, word)
+		default:
+			others = append(others, word)
+		}
+	}
+	excluded := c.locations.ExpandApplications(c.replicas.ExpandApps(exclusions))
+	selected := operation.SelectNames(known, c.replicas.Expand(slices.Concat(others, excluded)))
+	switch {
+	case len(bare) == 0:
+		return selected
+	case len(others) == 0: // Exclusions alone would select all other processes.
+		return words
+	}
+	return slices.Concat(bare, exclusions, selected)
 }
 
 // failIfSelectionIsPartial fails the command if a pattern or a group among the words may select processes on a node
@@ -139,6 +164,10 @@ func (c *control) planSteps(in *invocation, words, known []string, byName map[st
 		last.names = append(last.names, name)
 	}
 	for _, word := range words {
+		if c.isNamedApplication(word) {
+			add("", word)
+			continue
+		}
 		members := slices.DeleteFunc(slices.Clone(known), func(name string) bool { return !operation.Selects(word, name) })
 		nodes := make([]string, len(members))
 		for i, name := range members {

@@ -25,6 +25,11 @@ type statusReport struct {
 	followsSupervisor bool
 	// isOfServer is set if the report covers only the server, although the user has not chosen that node.
 	isOfServer bool
+	// showsManagedOnce is set if the report shows every managed process where it runs. Otherwise it does so only for the
+	// named applications.
+	showsManagedOnce bool
+	// managed has the names of the managed processes that the report shows where they run.
+	managed map[string]bool
 }
 
 // status shows the processes of one daemon. With -o, it covers all nodes that --nodes selects.
@@ -32,8 +37,17 @@ func status(ctx context.Context, c *control, in *invocation) error {
 	format := in.text("output")
 	s := statusReport{c: c, names: in.names, format: format, followsSupervisor: format == ""}
 	s.isOfServer = in.text("nodes") == ""
+	s.showsManagedOnce = s.isOfServer && c.showsManagedOnce(in)
 	if s.followsSupervisor {
-		return s.show(ctx, s.fetchProcessInfos)
+		return s.show(ctx, func(ctx context.Context) ([]statusRow, error) {
+			rows, err := s.fetchProcessInfos(ctx)
+			if err != nil || !s.isOfServer {
+				return rows, err
+			}
+			rows, err = s.withManaged(ctx, rows)
+			s.rematchPatterns(in.rawNames, rows)
+			return rows, err
+		})
 	}
 	options, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
 	if in.text("nodes") != "" && c.exitStatus != exitSuccess {
@@ -49,9 +63,9 @@ func status(ctx context.Context, c *control, in *invocation) error {
 	return c.reportBadArgument(err)
 }
 
-// clusterStatus shows the processes of all nodes of a context. isComplete is false if a node does not respond.
+// clusterStatus shows the processes of some nodes as one list. isComplete is false if a node does not respond.
 func clusterStatus(ctx context.Context, c *control, in *invocation, nodes []string, isComplete bool) error {
-	s := statusReport{c: c, names: in.names, format: in.text("output")}
+	s := statusReport{c: c, names: in.names, format: in.text("output"), showsManagedOnce: c.showsManagedOnce(in)}
 	return s.show(ctx, func(ctx context.Context) ([]statusRow, error) { return s.fetchCluster(ctx, nodes, isComplete) })
 }
 
@@ -165,9 +179,9 @@ func (s *statusReport) printSupervisorLines(rows []statusRow) {
 	}
 }
 
-// describe returns the description of a row, with its node if the report covers a cluster.
+// describe returns the description of a row, with its node if the report covers a cluster or the row may be remote.
 func (s *statusReport) describe(r statusRow) string {
-	if s.followsSupervisor {
+	if s.followsSupervisor && !s.managed[r.namespec()] {
 		return r.Description
 	}
 	return withNode(r.Description, r.Node)

@@ -23,10 +23,14 @@ func (s *statusReport) fetchProcessInfos(ctx context.Context) ([]statusRow, erro
 }
 
 // fetchMeasured returns the processes of the nodes in options, with their resource usage. Without nodes, it returns
-// those of the server, and the named replicas of any node.
+// those of the server, and the named replicas and the managed processes of any node.
 func (s *statusReport) fetchMeasured(ctx context.Context, options rpc.Map) ([]statusRow, error) {
 	rows, err := fetchStatusRows(ctx, s.c, options)
-	if nodes, _ := options.Get("nodes"); err != nil || nodes != nil || len(s.c.replicas) == 0 {
+	if nodes, _ := options.Get("nodes"); err != nil || nodes != nil {
+		return rows, err
+	}
+	rows, err = s.withManaged(ctx, rows)
+	if err != nil || len(s.c.replicas) == 0 {
 		return rows, err
 	}
 	return s.withNamedReplicas(ctx, rows)
@@ -69,7 +73,8 @@ func (s *statusReport) withNamedReplicas(ctx context.Context, local []statusRow)
 }
 
 // fetchCluster returns the processes of the nodes, and the replicas that have no process. It expands the names of
-// apps. Unless isComplete is true, it fails the command if the names may select processes of a missing node.
+// apps and applications. Unless isComplete is true, it fails the command if the names may select processes of a missing
+// node.
 func (s *statusReport) fetchCluster(ctx context.Context, nodes []string, isComplete bool) ([]statusRow, error) {
 	c := s.c
 	all, err := fetchStatusRows(ctx, c, listOption("nodes", nodes))
@@ -84,8 +89,9 @@ func (s *statusReport) fetchCluster(ctx context.Context, nodes []string, isCompl
 	if err != nil {
 		return nil, err
 	}
-	s.names = c.replicas.ExpandApps(s.names)
-	rows := mergeClusterRows(all, c.locations, c.replicas)
+	s.names = c.replicas.ExpandApps(c.expandApplications(ctx, s.names))
+	unreported := withoutNodes(s.fetchKnownManaged(ctx), nodes)
+	rows := mergeClusterRows(append(unreported, all...), c.locations, c.replicas)
 	switch {
 	case isComplete:
 	case wantsAll(s.names):

@@ -64,6 +64,9 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
 	defer cancel()
 	known := c.listNames(ctx, kind)
+	for _, name := range c.completeManaged(ctx, in.command, nil) {
+		known.names[name] = true
+	}
 	takesProcessOrGroup := kind == argProcess || kind == argGroup
 	mayExplain := !c.hidesAdvice || in.name == "why"
 	readsFiles := takesProcessOrGroup && mayExplain

@@ -76,7 +76,7 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || name == "" {
 		return err
 	}
-	if c.replicas.Has(name) {
+	if c.replicas.Has(name) || c.isNamedApplication(name) {
 		return c.tailReplicas(ctx, in.modifier, name, channel)
 	}
 	l, _ := c.locations.Find(name)

@@ -50,6 +50,9 @@ func (c *control) describeApps(ctx context.Context, list []ops.App, programs ope
 			}
 		}
 		for _, p := range app.Programs {
+			if p.IsManaged {
+				apps[i].IsJob[p.Name] = p.NextRun != 0
+			}
 			for _, r := range p.Replicas {
 				if r.PID != 0 && !slices.Contains(nodes, r.Node) && !slices.Contains(app.Unknown, r.Node) {
 					nodes = append(nodes, r.Node)
@@ -71,11 +74,11 @@ func (c *control) describeApps(ctx context.Context, list []ops.App, programs ope
 	return apps, ctx.Err()
 }
 
-// showWholeApp explains an app as one subject. It returns false if the word selects no app, or if the daemon cannot
-// explain the app. The command why then explains each process, and reports any error.
+// showWholeApp explains an app or a named application as one subject. It returns false if the word selects neither, or
+// if the daemon cannot explain it. The command why then explains each process, and reports any error.
 func (c *control) showWholeApp(ctx context.Context, page view.Page, word string) bool {
 	name := strings.TrimSuffix(word, ":*")
-	if slices.Contains(c.replicas.ExpandApps([]string{name}), name) {
+	if !c.isApp(name) && !c.isNamedApplication(word) {
 		return false
 	}
 	var explanation view.Explanation

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
@@ -57,6 +58,9 @@ func (p Page) appSummary(app App) {
 	var services, jobs [][]string
 	for _, program := range app.Programs {
 		details := p.details(app, program)
+		if program.IsManaged {
+			details = withNodes(program, details)
+		}
 		if app.IsJob[program.Name] {
 			jobs = append(jobs, []string{program.Name, "job", program.Health, details})
 		} else {
@@ -90,6 +94,20 @@ func (p Page) appSummary(app App) {
 	if len(app.Unknown) > 0 {
 		p.Text("", ops.UnknownLine(app.Unknown))
 	}
+}
+
+// withNodes puts the nodes of a managed process before the details of its row.
+func withNodes(program ops.AppProgram, details string) string {
+	var nodes []string
+	for _, r := range program.Replicas {
+		if r.Node != "" {
+			nodes = append(nodes, r.Node)
+		}
+	}
+	if len(nodes) == 0 {
+		return details
+	}
+	return strings.TrimSuffix("on "+strings.Join(nodes, " and ")+", "+details, ", ")
 }
 
 func (p Page) headline(app App) string {
@@ -138,6 +156,8 @@ func (p Page) details(app App, program ops.AppProgram) string {
 		return count(problem.Failures, "failure") + " since " + p.clock(problem.Since)
 	case problem.Since != 0:
 		return "since " + p.clock(problem.Since)
+	case explained >= 0 && program.IsManaged:
+		return program.Replicas[explained].Reason
 	case explained >= 0:
 		return program.Replicas[explained].Name + ": " + program.Replicas[explained].Reason
 	case program.NextRun != 0:

@@ -34,7 +34,7 @@ expect 'the cluster runs it on n2' at 1 why shop:web --nodes n1
 expect 'the program no start_sequence' at 1 why shop:tool
 expect 'the application mail no start_sequence' at 1 why mail
 expect 'no rule matches the application remote' at 1 why remote
-expect 'shop:web: it runs on n2.*Other nodes run 1 more' terminal status
+expect 'shop:web +RUNNING +pid [^(]*\(on n2\)' terminal status
 expect 'use --nodes n2' terminal start remote
 ! prints n2 at 1 status || wrong "a script gets advice from status"
 echo 'priority=5' >>"$d/2/s.conf"

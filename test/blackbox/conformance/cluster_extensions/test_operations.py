@@ -187,7 +187,8 @@ class Merged(Case):
             lambda: json.loads(self.ok("n1", "crashes", "--nodes", "all", "-o", "json")), PATIENCE, "a crash"
         )
         self.assertEqual([("n3", "brittle", 3)], [(r["node"], r["name"], r["status"]) for r in found])
-        self.assertEqual([], json.loads(self.ok("n1", "crashes", "-o", "json")))
+        self.assertEqual(["n3"], [r["node"] for r in json.loads(self.ok("n1", "crashes", "-o", "json"))])
+        self.assertEqual([], json.loads(self.ok("n1", "crashes", "--nodes", "n1", "-o", "json")))
 
 
 class Status(Case):
