@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/plan"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -85,6 +86,8 @@ func addStartRules(l *ops.ProcessLocation, view *cluster.View, p *cluster.Proces
 	l.IsManualTask = view.SkipsTask(p.Namespec)
 	l.StartsWithApplication = !l.IsManualTask && !view.Application(l.Group).KeepsForUsers(p)
 	l.IsJob = p.RunsOnSchedule()
+	isOnCall := (l.IsJob || !l.StartsWithApplication) && p.Shown == process.Stopped && !p.Desired
+	l.IsAtRest = isOnCall || p.HasFinished()
 	if l.IsJob {
 		return // Each node runs its own jobs.
 	}

@@ -34,8 +34,8 @@ func (v *View) SequenceProgress(app *ApplicationView) SequenceProgress {
 	decided := v.WithVerdicts()
 	for _, p := range members {
 		progress.IsUp = progress.IsUp || p.State.IsRunning()
-		progress.IsFinished = progress.IsFinished && p.hasFinished()
-		if p.Rules.Required && p.State != process.Running && !p.hasFinished() {
+		progress.IsFinished = progress.IsFinished && p.HasFinished()
+		if p.Rules.Required && p.State != process.Running && !p.HasFinished() {
 			progress.Failures = append(progress.Failures, decided.describeFailure(p))
 		}
 	}
@@ -62,8 +62,8 @@ func (p *ProcessView) isChangingState() bool {
 	return p.Rules.Required && (isStarting || isRunningStep || p.State == process.Backoff)
 }
 
-// hasFinished reports whether the last start of the process has ended with an expected exit.
-func (p *ProcessView) hasFinished() bool {
+// HasFinished reports whether the last start of the process has ended with an expected exit.
+func (p *ProcessView) HasFinished() bool {
 	hasExited := p.Shown == process.Exited && p.Expected || p.Shown == process.Stopped && p.isDone
 	return hasExited && !p.StoppedByUser
 }

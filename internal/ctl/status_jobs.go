@@ -7,14 +7,17 @@ import (
 	operation "github.com/supvisors/supvisors/internal/api/control"
 )
 
-// isAnyDown reports whether a row shows a stopped process, other than a job with replicas that awaits its next run.
+// isAnyDown reports whether a row shows a stopped process, other than a job with replicas that awaits its next run, or
+// a process of a named application that is at rest, such as a finished step.
 func (s *statusReport) isAnyDown(ctx context.Context, rows []statusRow) bool {
 	first := slices.IndexFunc(rows, statusRow.isStopped)
 	if first < 0 {
 		return false
 	}
 	programs := s.replicatedPrograms(ctx)
-	return slices.ContainsFunc(rows[first:], func(r statusRow) bool { return r.isStopped() && !r.isIdleJob(programs) })
+	return slices.ContainsFunc(rows[first:], func(r statusRow) bool {
+		return r.isStopped() && !r.isIdleJob(programs) && !s.c.named[r.namespec()].IsAtRest
+	})
 }
 
 // replicatedPrograms returns the programs to which the rows may belong.

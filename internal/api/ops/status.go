@@ -78,6 +78,9 @@ type ProcessLocation struct {
 	// even a restart of the application leaves the process alone.
 	StartsWithApplication bool `xmlrpc:"with_application,omitempty"`
 	IsManualTask          bool `xmlrpc:"manual_task,omitempty"`
+	// IsAtRest is true if the process is down although nothing is wrong with it or its application: it has finished,
+	// or it waits for a user or for its schedule.
+	IsAtRest bool `xmlrpc:"at_rest,omitempty"`
 	// IsJob is true if the process has a schedule.
 	IsJob bool `xmlrpc:"job,omitempty"`
 	// IsPending is true if the process is down, and the cluster starts it now or after a wait.

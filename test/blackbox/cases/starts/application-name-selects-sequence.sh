@@ -18,6 +18,7 @@ cluster
 ends_with 0 'shop:web: started' at 2 start shop
 expect_sequence start
 ends_with 0 '^$' at 2 start shop
+soon at 2 status shop || wrong "status takes a finished step or a program for users for a failure: $(at 2 status shop)"
 forget_events
 ends_with 0 'shop:web: stopped.*shop:web: started' at 2 restart shop
 expect_sequence restart
@@ -34,5 +35,6 @@ forget_events
 ends_with 0 'shop:db: stopped' at 2 stop shop
 [ "$(events 'stopped (db|web)')" = 'stopped web n1,stopped db n1' ] && happened 'stopped export' ||
 	wrong "the stop has not followed the rules: $(events)"
+ends_with 3 STOPPED at 2 status shop
 ends_with 1 'no such process' at 2 start plain
 right "the name has selected the start sequence and what was running"
