@@ -15,18 +15,15 @@ func (m *Method) Bind(params ...any) (Args, error) { return m.bind(params) }
 // bind implements Bind. Like Supervisor, it returns an INCORRECT_PARAMETERS fault for invalid arguments. The
 // fault names the parameter if a value has the wrong type.
 func (m *Method) bind(params []any) (Args, error) {
-	if len(params) > len(m.Params) {
+	if !m.takes(len(params)) {
 		return nil, NewFault(IncorrectParameters)
 	}
 	args := make(Args, len(m.Params))
 	for i := range m.Params {
 		p := &m.Params[i]
 		var value any
-		switch {
-		case i < len(params):
+		if i < len(params) {
 			value = params[i]
-		case !p.Optional:
-			return nil, NewFault(IncorrectParameters)
 		}
 		if value == nil && p.Optional {
 			args[i] = p.Default // NewTable has already converted the default to the parameter's kind.
@@ -46,6 +43,24 @@ func (m *Method) bind(params []any) (Args, error) {
 		}
 	}
 	return args, nil
+}
+
+// takes reports whether the method accepts this number of arguments.
+func (m *Method) takes(count int) bool {
+	isRequired := func(p Param) bool { return !p.Optional }
+	return count <= len(m.Params) && !slices.ContainsFunc(m.Params[count:], isRequired)
+}
+
+// usage returns the name of the method with its parameters. The optional parameters are in brackets.
+func (m *Method) usage() string {
+	names := make([]string, len(m.Params))
+	for i, p := range m.Params {
+		names[i] = p.Name
+		if p.Optional {
+			names[i] = "[" + p.Name + "]"
+		}
+	}
+	return m.Name + "(" + strings.Join(names, ", ") + ")"
 }
 
 func (p *Param) typeFault() error {

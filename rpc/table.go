@@ -28,6 +28,9 @@ type Table struct {
 	Log *slog.Logger
 	// Help returns the text of system.methodHelp for a method. Nil means [Method.Help].
 	Help func(m *Method) string
+	// ShowsUsage, if not nil, selects the methods whose fault for a wrong number of arguments lists their parameters.
+	// For the other methods, that fault has no details, as in Supervisor.
+	ShowsUsage func(m *Method) bool
 
 	methods map[string]*Method
 	names   []string // names is sorted.
@@ -160,6 +163,9 @@ func (t *Table) call(ctx context.Context, name string, params []any) (value any,
 			t.Done(ctx, m, args, fault)
 		}
 		return nil, fault
+	}
+	if !m.takes(len(params)) && t.ShowsUsage != nil && t.ShowsUsage(m) {
+		return nil, NewFault(IncorrectParameters, "expected "+m.usage())
 	}
 	if err != nil {
 		return nil, err

@@ -120,6 +120,8 @@ type Deps struct {
 	ReloadRules func() error
 	// RulesProblems returns the problems that were found when the rules files were last read.
 	RulesProblems func() *[]rules.Problem
+	// RulesPaths returns the rules files that were last read, including those of sets. It may be nil.
+	RulesPaths func() []string
 }
 
 // methodSet is a list of methods that need the same dependencies.
@@ -162,6 +164,12 @@ func allMethods() (methods []rpc.Method) {
 	return methods
 }
 
+// showsUsage implements rpc.Table.ShowsUsage. Supervisor's own methods keep its exact fault, which clients compare.
+func showsUsage(m *rpc.Method) bool {
+	namespace, _, _ := strings.Cut(m.Name, ".")
+	return namespace != "supervisor" && namespace != "system"
+}
+
 // Remote returns a method table that acts as a proxy for another daemon. It forwards every call to the function
 // call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
@@ -169,6 +177,7 @@ func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, e
 	if err != nil {
 		return nil, err
 	}
+	table.ShowsUsage = showsUsage
 	table.Forward(func(ctx context.Context, method string, args rpc.Args) (any, error) {
 		if err := checkForwardable(method, args); err != nil {
 			return nil, err
@@ -200,6 +209,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 	}
 	o.table, table.Log = table, deps.Log.Logger
 	table.Help = reference.Help
+	table.ShowsUsage = showsUsage
 	table.IsEnding = o.isEnding
 	table.Guard = func(ctx context.Context, m *rpc.Method) error {
 		if ops.TraitsOf(m.Name).NeedsRunningDaemon && o.isEnding() {

@@ -268,8 +268,10 @@ func TestParameterFaults(t *testing.T) {
 		{"supervisor.startProcess", []any{5}, "INCORRECT_PARAMETERS: name is not of type string"},
 		{"supervisor.startProcess", []any{"x", "perhaps"}, "INCORRECT_PARAMETERS: wait is not of type boolean"},
 		{"supervisor.readLog", []any{"zero", 0}, "INCORRECT_PARAMETERS: offset is not of type int"},
-		{"supvisors.get_instance_info", []any{"n1", "n2"}, "INCORRECT_PARAMETERS"},
-		{"supvisors.start_args", nil, "INCORRECT_PARAMETERS"},
+		{"supvisors.get_instance_info", []any{"n1", "n2"},
+			"INCORRECT_PARAMETERS: expected supvisors.get_instance_info(identifier)"},
+		{"supvisors.start_args", nil,
+			"INCORRECT_PARAMETERS: expected supvisors.start_args(namespec, [extra_args], [wait])"},
 		{"supvisors.enable_host_statistics", []any{"perhaps"},
 			"INCORRECT_PARAMETERS: enable_host is not of type boolean"},
 	} {
