@@ -149,7 +149,7 @@ func (l *loader) readApplication(e *element) {
 		l.addWarning(e, "an application without a name or a pattern is never used")
 	}
 	if a.name != "" {
-		addNamed(l, l.set.applications, &a.selector, a)
+		addNamed(l, l.set.applications, a)
 	}
 	if a.match != nil {
 		l.set.patterns = addPattern(l, l.set.patterns, a)
@@ -160,6 +160,10 @@ func (l *loader) readRules(e *element, a *application) {
 	a.selector = l.readSelector(e)
 	var seen []string
 	for _, child := range e.children {
+		if child.space == "" && child.name == "program" {
+			l.addError(child, "put it inside <programs>, which holds all programs of the application")
+			continue
+		}
 		seen = l.checkOnce(child, seen)
 		if child.space == "" && child.name == "programs" {
 			l.readPrograms(child, a)
@@ -183,7 +187,7 @@ func (l *loader) readPrograms(e *element, a *application) {
 			l.addWarning(child, "a program without a name or a pattern is never used")
 		}
 		if p.name != "" {
-			addNamed(l, a.programs, &p.selector, p)
+			addNamed(l, a.programs, p)
 		}
 		if p.match != nil {
 			a.patterns = addPattern(l, a.patterns, p)
@@ -232,7 +236,7 @@ func (l *loader) readSelector(e *element) selector {
 func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]) []setting[T] {
 	i := slices.IndexFunc(fields, func(f field[T]) bool { return f.name == e.name && e.space == "" })
 	if i < 0 {
-		l.addError(e, "unknown element")
+		l.addError(e, "unknown element%s", adviseElement(e, fields))
 		return set
 	}
 	l.checkAttributes(e)
@@ -249,9 +253,24 @@ func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]
 	return set
 }
 
-func addNamed[E any](l *loader, named map[string]E, k *selector, e E) {
-	if _, taken := named[k.name]; taken {
-		l.addWarning(k.element, "the name is already in use: only the first element with this name applies")
+// adviseElement continues the message about an element that is none of fields.
+func adviseElement[T any](e *element, fields []field[T]) string {
+	switch {
+	case e.space != "":
+		return ", because it has a namespace"
+	case e.name == "reference", slices.Contains(fieldNames(programFields), e.name):
+		return " here: put it inside <program>"
+	case e.name == "programs", slices.Contains(fieldNames(applicationFields), e.name):
+		return " here: put it directly inside <application>"
+	}
+	return ", expected one of the rules " + strings.Join(fieldNames(fields), ", ")
+}
+
+func addNamed[E interface{ self() *selector }](l *loader, named map[string]E, e E) {
+	k := e.self()
+	if first, taken := named[k.name]; taken {
+		l.addWarning(k.element, "the name is already in use: only the first element with this name applies, at %s",
+			first.self().element.position())
 		return
 	}
 	named[k.name] = e
@@ -286,6 +305,8 @@ func (l *loader) checkAttributes(e *element, allowed ...string) {
 			l.addError(e, "the attribute %s is given twice", a.Name.Local)
 		case declaration || slices.Contains(schemaHints, a.Name) ||
 			a.Name.Space == "" && slices.Contains(allowed, a.Name.Local):
+		case isRule(a.Name.Local):
+			l.addError(e, "unknown attribute %s: a rule is an element, such as <%[1]s>%s</%[1]s>", a.Name.Local, a.Value)
 		default:
 			l.addError(e, "unknown attribute %s", a.Name.Local)
 		}

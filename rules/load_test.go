@@ -71,9 +71,15 @@ func TestParseErrors(t *testing.T) {
 		{"unknown rules", lines("<root>", "<application name='a'>", "<required>true</required>",
 			"<colour/></application>",
 			"<model name='m'>", "\t<distribution>ALL_INSTANCES</distribution></model></root>"),
-			[]string{`r.xml:3:1: /root/application[@name="a"]/required: unknown element`,
-				`r.xml:4:1: /root/application[@name="a"]/colour: unknown element`,
-				`r.xml:6:2: /root/model[@name="m"]/distribution: unknown element`}},
+			[]string{`r.xml:3:1: /root/application[@name="a"]/required: unknown element here: put it inside <program>`,
+				`r.xml:4:1: /root/application[@name="a"]/colour: unknown element` + expectedRules,
+				`r.xml:6:2: /root/model[@name="m"]/distribution: unknown element here: put it directly inside <application>`}},
+		{"programs is missing", lines("<root><application name='a'>", "<program name='p'/>",
+			"<program name='q'/></application></root>"),
+			[]string{`r.xml:2:1: /root/application[@name="a"]/program[@name="p"]: put it inside <programs>, which holds all programs of the application`,
+				`r.xml:3:1: /root/application[@name="a"]/program[@name="q"]: put it inside <programs>, which holds all programs of the application`}},
+		{"rule as an attribute", lines("<root><model name='m' required='true'/></root>"),
+			[]string{`r.xml:1:7: /root/model[@name="m"]: unknown attribute required: a rule is an element, such as <required>true</required>`}},
 		{"unknown element beside programs", lines("<root><application pattern='a'><programs>",
 			"<model/></programs></application></root>"),
 			[]string{`r.xml:2:1: /root/application[@pattern="a"]/programs/model: unknown element, expected program`}},
@@ -224,10 +230,10 @@ func TestWarnings(t *testing.T) {
 		`r.xml:9:1: warning: /root/model[@name="m3"]: replaces the model at r.xml:8:1`,
 		`r.xml:10:1: warning: /root/application: an application without a name or a pattern is never used`,
 		`r.xml:12:3: warning: /root/application[@name="a"]/programs/program: a program without a name or a pattern is never used`,
-		`r.xml:14:3: warning: /root/application[@name="a"]/programs/program[@name="p"]: the name is already in use: only the first element with this name applies`,
+		`r.xml:14:3: warning: /root/application[@name="a"]/programs/program[@name="p"]: the name is already in use: only the first element with this name applies, at r.xml:13:3`,
 		`r.xml:15:3: warning: /root/application[@name="a"]/programs/program[@name="q"]: replaces the same pattern at r.xml:14:3`,
-		`r.xml:18:1: warning: /root/application[@name="a"]: the name is already in use: only the first element with this name applies`,
-		`r.xml:19:1: warning: /root/application[@name="a"]: the name is already in use: only the first element with this name applies`,
+		`r.xml:18:1: warning: /root/application[@name="a"]: the name is already in use: only the first element with this name applies, at r.xml:11:1`,
+		`r.xml:19:1: warning: /root/application[@name="a"]: the name is already in use: only the first element with this name applies, at r.xml:11:1`,
 		`r.xml:20:1: warning: /root/application[@pattern="b"]: replaces the same pattern at r.xml:18:1`,
 		`r.xml:2:36: warning: /root/alias[@name="early"]: the alias late is not expanded here: define it after the alias that uses it`,
 		`r.xml:8:1: warning: /root/model[@name="m3"]: the model gone does not exist`,
@@ -346,7 +352,7 @@ func TestMistakeCostsOneApplication(t *testing.T) {
 		{`<application name="c"><programs><program name="p"><required>perhaps</required></program></programs></application>`, "a b",
 			`r.xml:1:192: /root/application[@name="c"]/programs/program[@name="p"]/required: "perhaps" is not a boolean, expected true or false; the application is not managed`},
 		{`<application pattern="bb"><colour/></application>`, "a b",
-			`r.xml:1:168: /root/application[@pattern="bb"]/colour: unknown element; the application is not managed`},
+			`r.xml:1:168: /root/application[@pattern="bb"]/colour: unknown element` + expectedRules + `; the application is not managed`},
 		{`<model name="m"><required>2</required></model>`, "b",
 			`r.xml:1:158: /root/model[@name="m"]/required: "2" is not a boolean, expected true or false; the applications that refer to the model are not managed` + "\n" +
 
@@ -423,3 +429,7 @@ func TestEncodings(t *testing.T) {
 		}
 	}
 }
+
+// expectedRules ends the message about an unknown element of an application.
+const expectedRules = ", expected one of the rules distribution, identifiers, start_sequence, stop_sequence, " +
+	"starting_strategy, starting_failure_strategy, running_failure_strategy, partition_policy, operational_status"

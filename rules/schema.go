@@ -3,6 +3,7 @@ package rules
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -46,6 +47,18 @@ var programFields = []field[Program]{
 	newField("running_failure_strategy", ParseRunningFailureStrategy,
 		func(p *Program) *RunningFailureStrategy { return &p.RunningFailure }),
 	newField("partition_policy", ParsePartitionPolicy, func(p *Program) *PartitionPolicy { return &p.Partition }),
+}
+
+func fieldNames[T any](fields []field[T]) (names []string) {
+	for _, f := range fields {
+		names = append(names, f.name)
+	}
+	return names
+}
+
+// isRule reports whether an application or a program has a rule with this name.
+func isRule(name string) bool {
+	return slices.Contains(fieldNames(applicationFields), name) || slices.Contains(fieldNames(programFields), name)
 }
 
 // newField builds a field from a parser and a function that returns the address at which to store the parsed

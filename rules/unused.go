@@ -28,10 +28,46 @@ func (s *Set) UnmatchedPatterns(processes map[string][]string) []Problem {
 	return problems
 }
 
+// An UnusedName is an application or program element whose name belongs to no group or process.
+type UnusedName struct {
+	// Problem is the warning that [Set.Unused] returns for the element.
+	Problem Problem
+	Name    string
+	// IsProgram is false for an application element.
+	IsProgram bool
+	// Candidates has the sorted names that the element could have, because no other element names them.
+	Candidates []string
+}
+
+// UnusedNames returns the unused elements that have a name, which is probably misspelled. Its argument is that of
+// [Set.Unused].
+func (s *Set) UnusedNames(processes map[string][]string) []UnusedName {
+	var names []UnusedName
+	for _, e := range s.unusedElements(processes) {
+		if e.selector.name != "" {
+			names = append(names, UnusedName{
+				Problem:    e.problem,
+				Name:       e.selector.name,
+				IsProgram:  e.selector.element.name == "program",
+				Candidates: e.candidates,
+			})
+		}
+	}
+	return names
+}
+
 // unusedElement describes an application or program element that applies to no process.
 type unusedElement struct {
-	problem   Problem
-	unmatched bool // unmatched is true if the element has only a pattern, which matches nothing.
+	selector   *selector
+	problem    Problem
+	unmatched  bool // unmatched is true if the element has only a pattern, which matches nothing.
+	candidates []string
+}
+
+// unclaimedNames returns the distinct names that no element has, in sorted order.
+func unclaimedNames[E any](names []string, elements map[string]*E) []string {
+	sorted := slices.Compact(slices.Sorted(slices.Values(names)))
+	return slices.DeleteFunc(sorted, func(name string) bool { return elements[name] != nil })
 }
 
 func (s *Set) unusedElements(processes map[string][]string) []unusedElement {
@@ -40,7 +76,8 @@ func (s *Set) unusedElements(processes map[string][]string) []unusedElement {
 	}
 	// applications maps each element to the application names that it applies to.
 	applications := map[*application][]string{}
-	for _, name := range slices.Sorted(maps.Keys(processes)) {
+	groups := slices.Sorted(maps.Keys(processes))
+	for _, name := range groups {
 		if a := s.findApplication(name); a != nil {
 			applications[a] = append(applications[a], name)
 		}
@@ -51,8 +88,8 @@ func (s *Set) unusedElements(processes map[string][]string) []unusedElement {
 		switch {
 		case !s.isReachable(a), a.invalid:
 		case len(names) == 0:
-			matched := a.match != nil && slices.ContainsFunc(slices.Collect(maps.Keys(processes)), a.match.Search)
-			found = append(found, a.unusedWarning("group", matched))
+			matched := a.match != nil && slices.ContainsFunc(groups, a.match.Search)
+			found = append(found, a.unusedWarning("group", matched, unclaimedNames(groups, s.applications)))
 		default:
 			var all []string
 			for _, name := range names {
@@ -83,7 +120,7 @@ func (a *application) unusedPrograms(processes []string) []unusedElement {
 		reachable := p.name != "" && a.programs[p.name] == p || slices.Contains(a.patterns, p)
 		if reachable && !used[p] {
 			matched := p.match != nil && slices.ContainsFunc(processes, p.match.Search)
-			found = append(found, p.unusedWarning("process of the group", matched))
+			found = append(found, p.unusedWarning("process of the group", matched, unclaimedNames(processes, a.programs)))
 		}
 	}
 	return found
@@ -91,7 +128,7 @@ func (a *application) unusedPrograms(processes []string) []unusedElement {
 
 // unusedWarning builds the warning for an unused element. If matched is true, the pattern does match, but other
 // elements take precedence.
-func (k *selector) unusedWarning(what string, matched bool) unusedElement {
+func (k *selector) unusedWarning(what string, matched bool, candidates []string) unusedElement {
 	text := fmt.Sprintf("no %s is called %s here", what, k.name)
 	switch {
 	case matched:
@@ -99,7 +136,12 @@ func (k *selector) unusedWarning(what string, matched bool) unusedElement {
 	case k.name == "":
 		text = fmt.Sprintf("the pattern matches no %s here", what)
 	}
-	return unusedElement{problem: k.element.warning(text), unmatched: !matched && k.name == ""}
+	return unusedElement{
+		selector:   k,
+		problem:    k.element.warning(text),
+		unmatched:  !matched && k.name == "",
+		candidates: candidates,
+	}
 }
 
 // UnknownNames returns a warning for each unknown name in an identifiers or alias element. A name is unknown if
