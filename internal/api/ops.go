@@ -146,6 +146,7 @@ type operations struct {
 	owners         Owners
 	catchUp        func() string
 	rulesProblems  func() *[]rules.Problem // rulesProblems may be nil.
+	rulesPaths     func() []string         // rulesPaths may be nil.
 	// clusterOptions is the configuration of the cluster.
 	clusterOptions cluster.Config
 	// table is the method table that contains these methods. It is used to call a method on the local node.
@@ -193,6 +194,7 @@ func newOperations(deps Deps) *operations {
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
 		rulesProblems:   deps.RulesProblems,
+		rulesPaths:      deps.RulesPaths,
 
 		configReviewSlot: make(chan struct{}, 1),
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/plan"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
@@ -62,18 +63,20 @@ func isManagedProcess(view *cluster.View, p *cluster.ProcessView) bool {
 // explainUnmanaged returns why an application has no rules.
 func (o *operations) explainUnmanaged(application string) string {
 	isError := func(p rules.Problem) bool { return !p.Warning }
+	isAboutRulesFiles := func(p config.Problem) bool { return p.Key == "rules_files" }
 	switch {
+	case !o.hasRulesFiles() && o.running != nil && slices.ContainsFunc(o.running.Warnings, isAboutRulesFiles):
+		return "no rules are loaded: rules_files matches no file; supvisors check shows the pattern"
 	case !o.hasRulesFiles():
-		return "no rules are loaded; the option rules_files in [rpcinterface:supvisors] names their files"
+		return "no rules are loaded; the option rules_files in [rpcinterface:supvisors] names their files, " +
+			"and a set has them in its *.xml files"
 	case o.rulesProblems != nil && slices.ContainsFunc(*o.rulesProblems(), isError):
 		return "the rules could not be loaded; supervisorctl doctor shows the file and the mistake"
 	}
 	return "no rule matches the application " + application
 }
 
-func (o *operations) hasRulesFiles() bool {
-	return o.running != nil && o.running.Supvisors != nil && len(o.running.Supvisors.RulesFiles) > 0
-}
+func (o *operations) hasRulesFiles() bool { return o.rulesPaths != nil && len(o.rulesPaths()) > 0 }
 
 // addReason adds the lines of a reason to an explanation.
 func (e *explanation) addReason(reason idleReason) {

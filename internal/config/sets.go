@@ -112,7 +112,7 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 			reject("a set cannot have this section: it may have " + strings.Join(setKinds, ", "))
 		case section == ProgramDefault:
 		case l.doc.Has(section):
-			reject(fmt.Sprintf("%s has this section too: remove one of the two", l.doc.Header(section)))
+			reject(l.describeDuplicate(l.doc.Header(section)))
 		default:
 			l.doc.Copy(doc, section)
 			l.completeSection(set, doc, section)
@@ -131,6 +131,17 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 	}
 	l.doc.Replaced = append(l.doc.Replaced, doc.Replaced...)
 	return nil
+}
+
+// describeDuplicate returns the error for a section of a set that another file has too, at the position first.
+func (l *loader) describeDuplicate(first ini.Position) string {
+	text := first.String() + " has this section too: remove one of the two"
+	for _, set := range l.sets {
+		if set.Dir == filepath.Dir(first.File) {
+			return text + "; that file is a copy from the set " + set.Name + ", which only apply --set " + set.Name + " changes"
+		}
+	}
+	return text
 }
 
 // completeSection resolves what a section takes from its configuration set. A program inherits the set's

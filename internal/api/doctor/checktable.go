@@ -452,9 +452,10 @@ var checkTable = []struct {
 		},
 		{
 			Check: Rules,
-			Meaning: "The nodes have different rules, or a rule is invalid, has no effect, or " +
-				"[cannot start or place](history.md#checks-of-rules) what it names.",
-			Remedy: "Correct the files on all nodes, and run `reread_rules`.",
+			Meaning: "The nodes have different rules, a process runs where its rules forbid it, or a rule is invalid, " +
+				"has no effect, or [cannot start or place](history.md#checks-of-rules) what it names.",
+			Remedy: "Correct the files on all nodes and run `reread_rules`, or correct the set and run `apply`. " +
+				"`stop` and then `start` move a process to an allowed node.",
 
 			isClusterWide: true,
 		},

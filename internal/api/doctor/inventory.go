@@ -2,9 +2,11 @@ package doctor
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -83,6 +85,25 @@ func (n inventoryNode) isCalled(name string) bool { return name == n.Nick || nam
 // name.
 func (inv inventory) mayBeStereotype(name string) bool {
 	return !slices.ContainsFunc(inv.nodes, func(n inventoryNode) bool { return n.isCalled(name) })
+}
+
+// findMeantNode returns the nick or the stereotype that a name misspells, or "". It needs to know all nodes, so only a
+// daemon can tell. A name that differs only in its number may be meant for a node that is added later.
+func (inv inventory) findMeantNode(name string) string {
+	if inv.view == nil || inv.isOpen || !inv.isComplete() || !inv.mayBeStereotype(name) {
+		return ""
+	}
+	var known []string
+	for _, n := range inv.nodes {
+		known = append(append(known, n.Nick), n.Stereotypes...)
+	}
+	slices.Sort(known)
+	meant := pattern.Nearest(name, slices.Compact(known))
+	const digits = "0123456789"
+	if strings.TrimRight(meant, digits) == strings.TrimRight(name, digits) {
+		return ""
+	}
+	return meant
 }
 
 // mayAllow reports whether an identifiers rule may allow a node.

@@ -127,8 +127,10 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			"the nodes have different versions: %s", text)
 	}
 	if text, differ := compareValues(v, peers.Rules); differ {
-		add(Warning, Rules, "", "copy the rules files to all nodes, then run supervisorctl reread_rules",
+		p := add(Warning, Rules, "", "copy the files of rules_files to all nodes, then run supervisorctl reread_rules; "+
+			"if supervisorctl fleet shows that a set differs, run supervisorctl apply again",
 			"the nodes have different rules: %s", text)
+		p.Impact = "where a process starts depends on the node that gets the command"
 	}
 	return found
 }

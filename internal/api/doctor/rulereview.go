@@ -100,10 +100,10 @@ func (r *ruleReview) checkCommonNode() []RuleFinding {
 	ids := r.app.Identifiers
 	allowed := r.allowedNodes(ids)
 	mayRun := func(n inventoryNode) bool { return r.mayRunAll(n, allowed) }
-	if r.mayAllowNewcomer(ids) || slices.ContainsFunc(allowed, mayRun) {
-		return nil
-	}
 	f, _ := r.blameApplication("identifiers")
+	if r.mayAllowNewcomer(ids) || slices.ContainsFunc(allowed, mayRun) {
+		return r.checkSpelling(f, ids)
+	}
 	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because it is %s and its identifiers (%s) "+
 		"allow no node that has all its programs", r.group.Name, r.app.Distribution, ids)
 	f.Hint = "correct the identifiers, or give one of those nodes the whole group"
@@ -138,6 +138,10 @@ func (r *ruleReview) checkPrograms() (found []RuleFinding) {
 			nodesNeeded[spec.Program]++
 		}
 		own := append(r.checkNodes(spec.Namespec(), nodesNeeded[spec.Program]), r.checkIgnored(spec.Namespec())...)
+		if len(own) == 0 && !r.staysTogether() {
+			f, _ := r.blameIdentifiers(spec.Namespec())
+			own = r.checkSpelling(f, r.processes[spec.Name].Identifiers)
+		}
 		isReported[spec.Program] = len(own) > 0
 		found = append(found, own...)
 	}
@@ -153,7 +157,8 @@ func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFi
 	var reason, hint string
 	switch allowed := r.allowedNodes(ids); {
 	case len(allowed) == 0:
-		reason, hint = "match no node", "name a node or a stereotype of this cluster"
+		reason = "match no node"
+		hint = "name a node or a stereotype of this cluster, and separate several names with commas"
 	case !slices.ContainsFunc(allowed, func(n inventoryNode) bool { return r.mayHave(n, name) }):
 		reason, hint = "allow no node that has the program", "correct the identifiers, or "+adviseCopy(allowed[0].Nick)
 	case ids.At && nodesNeeded > len(allowed):
@@ -165,6 +170,19 @@ func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFi
 	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because its identifiers (%s) %s", name, ids, reason)
 	f.Hint = hint
 	return []RuleFinding{f}
+}
+
+// checkSpelling completes f if an identifiers rule misspells a node. The other names of the rule hide that mistake until
+// a failover needs the node.
+func (r *ruleReview) checkSpelling(f RuleFinding, ids rules.Identifiers) []RuleFinding {
+	for _, name := range ids.Names {
+		if meant := r.findMeantNode(name); meant != "" && !slices.Contains(ids.Names, meant) {
+			f.Text = fmt.Sprintf("its identifiers (%s) name %s, which is no node or stereotype of this cluster", ids, name)
+			f.Hint = "change the name to " + meant + ", or remove it"
+			return []RuleFinding{f}
+		}
+	}
+	return nil
 }
 
 // checkIgnored finds an identifiers rule that has no effect with the application's distribution setting. The process

@@ -1,11 +1,13 @@
 package doctor
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -28,8 +30,40 @@ func ReviewRules(groups []config.Group, options cluster.Config) []RuleFinding {
 	return reviewGroups(groups, options.Rules, inventoryOfOptions(options))
 }
 
+// ChangedRules reports the rules files that have changed since they were read.
+func ChangedRules(files []string, sets SetsFolder) (found []Problem) {
+	for _, file := range files {
+		p := Problem{
+			Severity: Warning,
+			Check:    Changed,
+			Problem:  file + " was changed since it was read",
+			Hint:     sets.loadCommand(file),
+			Instance: file,
+		}
+		if sets.setOf(file) == "" {
+			p.Command = p.Hint
+		} else {
+			p.Hint = "this file is the node's copy of a set; make the change in your own folder, then run " + p.Hint
+		}
+		found = append(found, p)
+	}
+	return found
+}
+
+// InvalidRules reports the errors and warnings from reading the rules files.
+func InvalidRules(problems []rules.Problem, sets SetsFolder) (found []Problem) {
+	for _, problem := range problems {
+		p := Problem{Severity: Error, Problem: problem.String(), Hint: "correct it", Instance: problem.String()}
+		if problem.Warning {
+			p.Severity = Warning
+		}
+		found = append(found, sets.locateMistake(problem.File, p))
+	}
+	return found
+}
+
 // IneffectiveRules is like ReviewRules, but also knows the programs of the other nodes. It omits doubtful findings.
-func IneffectiveRules(cfg *config.Config, set *rules.Set, v *cluster.View) (found []Problem) {
+func IneffectiveRules(cfg *config.Config, set *rules.Set, v *cluster.View, sets SetsFolder) (found []Problem) {
 	if set == nil || !isMember(v.Self) {
 		return nil
 	}
@@ -37,20 +71,20 @@ func IneffectiveRules(cfg *config.Config, set *rules.Set, v *cluster.View) (foun
 		if f.IsDoubtful {
 			continue
 		}
-		found = append(found, Problem{
+		found = append(found, sets.locateMistake(f.Source.File, Problem{
 			Severity: Warning,
 			Name:     f.Name.String(),
-			Check:    Rules,
 			Problem:  f.Source.String() + ": " + f.Text,
-			Hint:     f.Hint + "; supervisorctl reread_rules loads changed rules",
+			Hint:     f.Hint,
 			Instance: f.Source.Name,
-		})
+		}))
 	}
-	return append(found, unusedRules(cfg, set, v)...)
+	return append(found, unusedRules(cfg, set, v, sets)...)
 }
 
-// unusedRules reports the elements that name a group or a process which no node has.
-func unusedRules(cfg *config.Config, set *rules.Set, v *cluster.View) (found []Problem) {
+// unusedRules reports the elements that name a group or a process which no node has. It ignores patterns, which may be
+// meant for programs that are added later.
+func unusedRules(cfg *config.Config, set *rules.Set, v *cluster.View, sets SetsFolder) (found []Problem) {
 	if !v.MembersKnown || !areAllMembersRunning(v) {
 		return nil
 	}
@@ -63,25 +97,42 @@ func unusedRules(cfg *config.Config, set *rules.Set, v *cluster.View) (found []P
 			names[app.Name] = append(names[app.Name], p.Namespec.Process)
 		}
 	}
-	for _, unused := range set.Unused(names) {
-		if selectsByPattern(unused.Element) { // A pattern may be meant for programs that are added later.
-			continue
-		}
-		unused.Warning = false // The problem has its own severity.
-		found = append(found, Problem{
+	for _, unused := range set.UnusedNames(names) {
+		unused.Problem.Warning = false // The problem has its own severity.
+		meant := pattern.Nearest(unused.Name, unused.Candidates)
+		p := Problem{
 			Severity: Warning,
-			Check:    Rules,
-			Problem:  unused.String() + " or on any other node",
-			Hint:     "correct the name or remove the element, then run supervisorctl reread_rules",
-			Instance: unused.Element,
-		})
+			Problem:  unused.Problem.String() + " or on any other node",
+			Hint:     adviseName(unused, meant),
+			Instance: unused.Problem.Element,
+		}
+		// The explanations of the group's processes then show why they have no rules.
+		if meant != "" && !unused.IsProgram {
+			for _, name := range slices.Compact(slices.Sorted(slices.Values(names[meant]))) {
+				p.Processes = append(p.Processes, process.Namespec{Group: meant, Process: name}.String())
+			}
+		}
+		found = append(found, sets.locateMistake(unused.Problem.File, p))
 	}
 	return found
 }
 
-// selectsByPattern reports whether the last step of an XPath has a pattern instead of a name.
-func selectsByPattern(xpath string) bool {
-	return strings.LastIndex(xpath, "[@pattern=") > strings.LastIndex(xpath, "[@name=")
+// maxCandidates is the length of the longest list of names that the hint for an unused element offers.
+const maxCandidates = 8
+
+// adviseName returns the hint for an unused element. meant is the name that it probably misspells, or "".
+func adviseName(unused rules.UnusedName, meant string) string {
+	if meant != "" {
+		return "change the name to " + meant + ", or remove the element"
+	}
+	hint := "correct the name or remove the element"
+	if names := unused.Candidates; len(names) > 0 && len(names) <= maxCandidates {
+		hint += "; it could name " + strings.Join(names, ", ")
+	}
+	if unused.IsProgram {
+		return hint + "; name selects one process, without its group, and pattern selects several"
+	}
+	return hint + "; an application is a [group:NAME] section, or a program that is in no group"
 }
 
 // ProcessNames returns the names of the processes of each group.

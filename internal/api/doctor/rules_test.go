@@ -55,6 +55,10 @@ func TestIneffectiveRules(t *testing.T) {
 		"ignored, but true":   {app: on("n1")},
 		"overridden":          {app: on("n2"), web: on("*")},
 		"mistyped program":    {others: `<program name="wbe"/>`, want: "called wbe here or on any other node"},
+		"mistyped node":       {web: on("n1,nn2"), want: "change the name to n2"},
+		"mistyped for all":    {app: together + on("n1,nn2"), want: "change the name to n2"},
+		"future node":         {web: on("n1,n3,back")},
+		"group in the name":   {others: `<program name="shop:web_0"/>`, want: "it could name web_0, web_1"},
 		"spare patterns":      {others: `<program pattern="later"/><program pattern=""/>`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -67,14 +71,39 @@ func TestIneffectiveRules(t *testing.T) {
 				t.Fatal(problems)
 			}
 			cfg, v := shopOnFirstNode()
-			found := IneffectiveRules(cfg, set, v)
-			if len(found) != min(1, len(tt.want)) || !strings.Contains(show(found), tt.want) {
+			found := IneffectiveRules(cfg, set, v, "")
+			if len(found) != min(1, len(tt.want)) || len(found) > 0 && !strings.Contains(found[0].Problem+found[0].Hint, tt.want) {
 				t.Errorf("got %q, want %q", show(found), tt.want)
 			}
 			v.Instances[1].State = cluster.InstanceStopped
-			if found := IneffectiveRules(cfg, set, v); (len(found) > 0) != tt.isCertain {
+			if found := IneffectiveRules(cfg, set, v, ""); (len(found) > 0) != tt.isCertain {
 				t.Errorf("while n2 is down: got %q, want a problem: %t", show(found), tt.isCertain)
 			}
 		})
+	}
+}
+
+func TestMistakesNameTheUsersFile(t *testing.T) {
+	const sets = SetsFolder("/state/sets")
+	for _, tt := range []struct{ path, name, command string }{
+		{"/etc/rules.xml", "/etc/rules.xml", "supervisorctl reread_rules"},
+		{"/state/sets/main/3/rules.xml", "rules.xml", "supervisorctl apply FOLDER"},
+		{"/state/sets/shop/1.replaced/a.xml", "a.xml", "supervisorctl apply --set shop FOLDER"},
+	} {
+		set, warnings := rules.Parse(tt.path, []byte(`<root><application name="shpo"/><application name="shpo"/></root>`))
+		cfg, v := shopOnFirstNode()
+		found := append(IneffectiveRules(cfg, set, v, sets), InvalidRules(warnings, sets)...)
+		if len(found) != 2 {
+			t.Fatalf("%s: got %q, want two problems", tt.path, show(found))
+		}
+		for _, p := range found {
+			if !strings.HasPrefix(p.Problem, tt.name+":1:") || strings.Contains(p.Problem, string(sets)) ||
+				!strings.HasSuffix(p.Hint, tt.command) {
+				t.Errorf("%s: got %q with the hint %q", tt.path, p.Problem, p.Hint)
+			}
+		}
+		if got := (List{Problems: found}).OfProcess("shop:web_0"); len(got) != 1 {
+			t.Errorf("%s: the problems of shop:web_0 are %q, want the misspelled application", tt.path, show(got))
+		}
 	}
 }

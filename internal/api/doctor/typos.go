@@ -11,7 +11,7 @@ import (
 
 // Typos reports the unknown options and sections for which "supvisors check" has a correction. Other unknown names may
 // be meant for another tool that reads the same files.
-func Typos(cfg *config.Config) (found []Problem) {
+func Typos(cfg *config.Config, sets SetsFolder) (found []Problem) {
 	unknown := slices.DeleteFunc(slices.Clone(cfg.Warnings), func(w config.Problem) bool { return !mayBeTypo(w) })
 	if len(unknown) == 0 {
 		return nil
@@ -21,11 +21,15 @@ func Typos(cfg *config.Config) (found []Problem) {
 		if hasCorrection := !slices.Contains(unknown, w); !hasCorrection {
 			continue
 		}
+		hint := "the daemon ignores it; correct the file, and supervisorctl plan shows what that changes"
+		if set := sets.setOf(w.Pos.File); set != "" {
+			hint = "the daemon ignores it; correct the file, then run " + applyCommand(set)
+		}
 		found = append(found, Problem{
 			Severity: Warning,
 			Check:    Typo,
-			Problem:  w.Reveal().String(), // The text has names, but no value.
-			Hint:     "the daemon ignores it; correct the file, and supervisorctl plan shows what that changes",
+			Problem:  sets.restoreNames(w.Reveal().String()), // The text has names, but no value.
+			Hint:     hint,
 			Instance: w.Section + " " + w.Key,
 		})
 	}

@@ -80,6 +80,7 @@ func (m *Part) Open() (err error) {
 		d.TailfLimit = deps.Config.Supvisors.TailfLimit
 		d.ReloadRules = c.Rules.Reload
 		d.RulesProblems = c.Rules.Problems
+		d.RulesPaths = c.Rules.Paths
 	}
 	d.Directory = discovery.New(deps.NodeName, deps.Supervisor.Processes, others, deps.Scheduler.View)
 	deps.OnChange(d.Directory.Heard)

@@ -91,7 +91,7 @@ func (m *Part) configurationProblems(context.Context) []doctor.Problem {
 		return found
 	}
 	// These checks read the files, because an upgrade in place does not hand over the sections for other nodes.
-	return slices.Concat(found, doctor.Typos(fresh), doctor.ProgramsWithoutNode(fresh, v),
+	return slices.Concat(found, doctor.Typos(fresh, m.deps.setsFolder()), doctor.ProgramsWithoutNode(fresh, v),
 		doctor.ReplicasWithoutFailover(fresh, v))
 }
 

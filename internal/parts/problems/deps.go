@@ -1,6 +1,7 @@
 package problems
 
 import (
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -29,4 +30,8 @@ type Deps struct {
 	Children   *child.System
 	// LastRollouts returns the last roll-out of each subject, without blocking.
 	LastRollouts func() []rollout.Rollout
+}
+
+func (d *Deps) setsFolder() doctor.SetsFolder {
+	return doctor.SetsFolder(d.State.Path(configfiles.SetsFolder))
 }

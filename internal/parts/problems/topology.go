@@ -2,6 +2,7 @@ package problems
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -33,12 +34,13 @@ func newTopology(deps Deps) topology {
 	if deps.Cluster == nil {
 		return standalone{}
 	}
-	return clustered{node: deps.Cluster, waits: &waitTimer{}}
+	return clustered{node: deps.Cluster, sets: deps.setsFolder(), waits: &waitTimer{}}
 }
 
 // clustered is the topology of a node in a cluster.
 type clustered struct {
 	node  *clusternode.Cluster
+	sets  doctor.SetsFolder
 	waits *waitTimer
 }
 
@@ -48,7 +50,7 @@ func (clustered) kernelProblems(ctx context.Context, children *child.System) []d
 
 func (c clustered) processProblems(_ []supervisor.Counted, now time.Time) []doctor.Problem {
 	v := doctor.WithNeededVerdicts(c.node.View())
-	return append(doctor.Programs(v, now), c.waits.listPending(v, now)...)
+	return slices.Concat(doctor.Programs(v, now), doctor.MisplacedProcesses(v), c.waits.listPending(v, now))
 }
 
 func (c clustered) timeWaits(ctx context.Context) {
@@ -59,35 +61,13 @@ func (c clustered) timeWaits(ctx context.Context) {
 
 func (standalone) timeWaits(context.Context) {}
 
-func (c clustered) rulesProblems() (found []doctor.Problem) {
-	for _, file := range c.node.Rules.Changed() {
-		found = append(found, doctor.Problem{
-			Severity: doctor.Warning,
-			Check:    doctor.Changed,
-			Problem:  file + " was changed since it was read",
-			Hint:     "supervisorctl reread_rules",
-			Command:  "supervisorctl reread_rules",
-			Instance: file,
-		})
-	}
-	for _, problem := range *c.node.Rules.Problems() {
-		severity := doctor.Error
-		if problem.Warning {
-			severity = doctor.Warning
-		}
-		found = append(found, doctor.Problem{
-			Severity: severity,
-			Check:    doctor.Rules,
-			Problem:  problem.String(),
-			Hint:     "correct it, then run supervisorctl reread_rules",
-			Instance: problem.String(),
-		})
-	}
-	return found
+func (c clustered) rulesProblems() []doctor.Problem {
+	files := c.node.Rules
+	return append(doctor.ChangedRules(files.Changed(), c.sets), doctor.InvalidRules(*files.Problems(), c.sets)...)
 }
 
 func (c clustered) ineffectiveRules(cfg *config.Config) []doctor.Problem {
-	return doctor.IneffectiveRules(cfg, c.node.Rules.Set(), c.node.View())
+	return doctor.IneffectiveRules(cfg, c.node.Rules.Set(), c.node.View(), c.sets)
 }
 
 func (c clustered) loadedRules() *rules.Set { return c.node.Rules.Set() }
