@@ -81,7 +81,10 @@ func (c *control) followSet(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return c.showRollout(ctx, r, showOptions{subject: rpc.Member{Name: "set", Value: r.Name}})
+	return c.showRollout(ctx, r, showOptions{
+		subject: rpc.Member{Name: "set", Value: r.Name},
+		onInUse: func() { c.reportRulesProblems(ctx) },
+	})
 }
 
 // awaitRollouts waits until the running roll-outs of configuration sets and releases have ended.
@@ -109,6 +112,9 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 func (c *control) readSet(words []string) (rpc.Map, error) {
 	if len(words) == 0 {
 		return nil, errors.New("requires exactly one of a folder, --back and --follow")
+	}
+	if info, err := os.Stat(words[0]); err == nil && !info.IsDir() {
+		return nil, fmt.Errorf("%s is not a directory: name the folder that has all files of the set", words[0])
 	}
 	entries, err := os.ReadDir(words[0])
 	if err != nil {
@@ -145,6 +151,7 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 	if len(others) > 0 {
 		fmt.Fprintf(c.errOut, "left out: %s\n", console.Sanitize(strings.Join(others, ", ")))
 	}
+	c.noteSubfolders(words[0], others)
 	if err := config.CheckSet(set); err != nil {
 		return nil, fmt.Errorf("%s: %w", words[0], err)
 	}
@@ -161,11 +168,13 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	if err != nil {
 		return err
 	}
-	ends := plan.Ends != ""
-	switch {
-	case len(plan.Errors) > 0:
+	if len(plan.Errors) > 0 {
 		c.exitStatus = exitGeneric
 		return nil
+	}
+	c.announceDuration(plan)
+	ends := plan.Ends != ""
+	switch {
 	case in.isSet("plan"):
 		if changes {
 			c.exitStatus = exitChanges
@@ -173,6 +182,7 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 		return nil
 	case !plan.New && !ends:
 		c.printf("all nodes have these files already")
+		c.reportRulesProblems(ctx)
 		return nil
 	}
 	if confirmed, err := c.requireConfirmation(ctx, in, "Apply y/N? "); err != nil || !confirmed {
@@ -186,7 +196,15 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	}
 	subject := rpc.Member{Name: "set", Value: r.Name}
 	if !ends {
-		return c.showRollout(ctx, r, showOptions{subject: subject, began: time.Now(), shown: replicaCountLines(plan)})
+		return c.showRollout(ctx, r, showOptions{
+			subject: subject,
+			began:   time.Now(),
+			shown:   replicaCountLines(plan),
+			onInUse: func() {
+				c.reportRemovals(in, plan)
+				c.reportRulesProblems(ctx)
+			},
+		})
 	}
 	err = c.showRollout(ctx, r, showOptions{subject: subject, began: time.Now(), isCancellation: true})
 	if err != nil || c.exitStatus != exitSuccess || len(in.names) == 0 {

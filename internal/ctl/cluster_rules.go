@@ -3,7 +3,51 @@ package ctl
 import (
 	"context"
 	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/transit"
 )
+
+const (
+	// rulesCheck is the name of doctor's check for rules.
+	rulesCheck = "rules"
+	// rulesReviewTimeout limits the wait for doctor's findings. It allows for the daemon's own wait for a silent node.
+	rulesReviewTimeout = 15 * time.Second
+)
+
+// rereadRules implements the command reread_rules. After a refusal, the findings show the mistakes in the files.
+func rereadRules(ctx context.Context, c *control, in *invocation) error {
+	if err := c.callMethod(ctx, in); err != nil {
+		return err
+	}
+	c.reportRulesProblems(ctx)
+	return nil
+}
+
+// adviseApply tells the users of sets that reread_rules has not read their folder.
+func adviseApply(ctx context.Context, c *control, _ *invocation) {
+	fleet, _ := fetch[ops.FleetStatus](ctx, c, "ops.fleet") // After an error, there is no advice.
+	if slices.ContainsFunc(fleet.Nodes, func(n ops.NodeSet) bool { return n.Sum != "" }) {
+		c.advisef("if you have edited the rules of a set, run supervisorctl apply FOLDER: the nodes read only their copies")
+	}
+}
+
+// reportRulesProblems prints doctor's findings about rules on standard error, even if that is redirected. It never
+// changes the exit status, and prints nothing if the server has no doctor or does not respond.
+func (c *control) reportRulesProblems(ctx context.Context) {
+	ctx, cancel := transit.WithTimeout(ctx, rulesReviewTimeout)
+	defer cancel()
+	problems, _, _ := c.fetchDoctorProblems(ctx, nil, true)
+	for _, p := range problems {
+		if p.Check != rulesCheck {
+			continue
+		}
+		for _, line := range p.Lines("") {
+			c.notef("%s", line)
+		}
+	}
+}
 
 func applicationRules(ctx context.Context, c *control, in *invocation) error {
 	names := in.names

@@ -117,6 +117,8 @@ var clusterControlTopic = topic{
 			summary:      "read the rules files again on all nodes",
 			method:       "supvisors.reread_rules",
 			resultPrefix: "Rules applied: ",
+			run:          rereadRules,
+			addAdvice:    adviseApply,
 		},
 		{
 			name:            "conciliate",

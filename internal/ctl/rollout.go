@@ -114,6 +114,8 @@ type showOptions struct {
 	printsAddresses bool
 	// shown holds the progress lines that the user has already seen in a plan.
 	shown []string
+	// onInUse, if not nil, is called last if the new version stays in use, even if some of its processes do not run.
+	onInUse func()
 }
 
 // showRollout follows a roll-out to its end, and sets the exit status.
@@ -153,6 +155,9 @@ func (c *control) showRollout(ctx context.Context, r ops.Rollout, o showOptions)
 	c.printDuration(o, f.times)
 	for _, line := range addresses {
 		c.printLines(line)
+	}
+	if o.onInUse != nil && !f.isWithdrawn {
+		o.onInUse()
 	}
 	return nil
 }

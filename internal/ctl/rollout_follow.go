@@ -37,6 +37,8 @@ type follower struct {
 	cursor       string
 	// times is nil until the daemon has sent the times of the roll-out's steps.
 	times *ops.RolloutTimes
+	// isWithdrawn is true once the daemon has reported a rollback.
+	isWithdrawn bool
 }
 
 // commonOutput holds the lines with which the output of all nodes begins, so that a terminal shows them once.
@@ -83,7 +85,7 @@ func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (s
 		f.shown[line] = true
 	}
 	lines := r.Lines
-	state = r.State
+	state, f.isWithdrawn = r.State, r.Withdrawn
 	// Command output must follow the first progress line, so the loop below polls even if the roll-out has
 	// ended.
 	if f.wantsOutput {
@@ -102,7 +104,7 @@ func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (s
 		for _, line := range output {
 			f.printf("%s | %s", console.Sanitize(line.Node), console.Sanitize(line.Text))
 		}
-		state = r.State
+		state, f.isWithdrawn = r.State, r.Withdrawn
 		f.display.update(r, f.takeNewLines(r.Lines), state != "running")
 	}
 	return state, nil

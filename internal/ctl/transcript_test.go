@@ -78,7 +78,7 @@ var probes = []string{
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
 	`ops.updateGroup ["changed"]`, `ops.updateGroup ["gone"]`, `ops.updateGroup ["stuck"]`,
 	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []",
-	"supvisors.get_instance_reasons []"}
+	"supvisors.get_instance_reasons []", "ops.doctor [[{merged true}]]", "ops.fleet []"}
 
 // transcribe runs the command from a line of a transcript, and returns the result in the format of a
 // transcript.

@@ -44,6 +44,8 @@ type SetPlan struct {
 	Warnings []string `xmlrpc:"warnings"`
 	// Replicas has one line for each program whose count of replicas changes.
 	Replicas []string `xmlrpc:"replicas,omitempty"`
+	// Seconds estimates the duration of the roll-out, without the starts and stops. An older daemon omits it.
+	Seconds int `xmlrpc:"seconds,omitempty"`
 }
 
 // AppPlan describes what the deploy of an archive would change. It is the response to PUT /ops/apps/NAME?plan=true.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -122,11 +123,33 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 	counts, pending := t.DescribeReplicas()
 	plan.proposal = t.proposal
 	plan.Replicas = counts
+	plan.Seconds = int(t.estimateDuration().Seconds())
 	plan.Warnings = slices.Concat(plan.Warnings, pending, autostartWarnings(t.preflights))
 	for _, problem := range config.UnmatchedSelectors(limits, c.names) {
 		plan.Warnings = append(plan.Warnings, problem.String())
 	}
 	return plan, nil
+}
+
+// estimateDuration returns the sum of the soaks that follow each other in the roll-out of a set. It leaves out the time
+// that programs need to start and stop, which is not known in advance.
+func (t *draftOrder) estimateDuration() time.Duration {
+	soaks := 0
+	for _, node := range t.Nodes {
+		if t.preflights[node].WillSoak {
+			soaks++
+		}
+	}
+	switch width := max(1, t.Parallel); {
+	case t.IsAllAtOnce:
+		soaks = 1
+	case soaks > 1: // The first node has its turn alone.
+		soaks = 1 + (soaks-1+width-1)/width
+	}
+	if len(t.Starts) > 0 { // The Master starts new applications after the last turn.
+		soaks++
+	}
+	return time.Duration(soaks) * t.Soak
 }
 
 // Fleet implements api.Rollouts.

@@ -139,6 +139,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	found.Replicas.Limits = limitsOfReplicas(set, found.Limits)
 	planned, err := node.Supervisor.PlanGroups(cfg, isAffected)
 	found.Steps = stepsWithValues(node.NodeName, planned)
+	found.WillSoak = slices.ContainsFunc(planned, func(step supervisor.Planned) bool { return step.Starts })
 	isOwn := func(t *render.Template) bool { return filepath.Dir(t.Pos.File) == set.Dir }
 	err = errors.Join(err, s.peers.planRules(s, set, cfg, found), s.planSections(ctx, before, cfg, isOwn, found))
 	s.markStopped(planned, found)

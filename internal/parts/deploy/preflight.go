@@ -65,6 +65,8 @@ type preflightResult struct {
 
 	// Autostarted lists the programs of a set that the node starts by itself although the cluster manages them.
 	Autostarted []autostartedProgram `json:"autostarted,omitempty"`
+	// WillSoak is true if a set makes the node start a process, so that its turn lasts for the soak time.
+	WillSoak bool `json:"will_soak,omitempty"`
 
 	// Migrates reports whether the node has a prepare_once command. It is nil for a set, and in responses from
 	// older daemons.
