@@ -237,7 +237,17 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) ops.AppReplica
 		replica.Reason = "it is unhealthy: " + r.Info.Unhealthy
 	}
 	if p.Options.IsJob && r.Reason == "" && doctor.OutcomeAt(r.Info).IsProblem() {
-		replica.Reason = doctor.DescribeOutcome(doctor.OutcomeAt(r.Info))
+		replica.Reason = doctor.DescribeOutcome(doctor.OutcomeAt(r.Info), delayedRunOf(p))
 	}
 	return replica
+}
+
+// delayedRunOf returns the latest delayed run of a replicated job, or 0.
+func delayedRunOf(job *cluster.ProgramView) (due int64) {
+	for _, r := range job.Replicas {
+		if r.Info != nil {
+			due = max(due, r.Info.DelayedRun)
+		}
+	}
+	return due
 }

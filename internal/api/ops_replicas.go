@@ -48,6 +48,8 @@ type ReplicaInfo struct {
 	ops.AppReplica
 	// Description is the text that status shows for the process, or the reason why there is no process.
 	Description string `xmlrpc:"description"`
+	// IsStoppedAsUnhealthy is true if the replica should run, but alive_action=stop has stopped it.
+	IsStoppedAsUnhealthy bool `xmlrpc:"stopped_unhealthy,omitempty"`
 }
 
 // ReplicaResult is the outcome of a start, stop or restart for one replica.
@@ -97,6 +99,7 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 		}
 		for _, r := range replicas {
 			info := ReplicaInfo{AppReplica: newAppReplica(p, r), Description: r.Reason}
+			info.IsStoppedAsUnhealthy = !r.IsStopped && r.Info != nil && r.Info.Replica.UnhealthyStop != ""
 			if r.Info != nil && info.State == r.Info.State.String() {
 				info.Description = cmp.Or(describe(r.Info, now), r.Reason)
 			}

@@ -24,6 +24,8 @@ const (
 	// TicketsProtocol publishes Modes.Tickets and Modes.PendingStops, lets the sequences of the Master continue through
 	// an election, and therefore admits a node without waiting for a sequence.
 	TicketsProtocol = 5
+	// EarlyStepsProtocol runs the new required steps of a set before the set restarts the later programs.
+	EarlyStepsProtocol = 5
 
 	// CurrentProtocol is the protocol number of this release.
 	CurrentProtocol = TicketsProtocol

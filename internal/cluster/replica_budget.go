@@ -160,7 +160,7 @@ func (l *layout) hasFailedInRollout(r *replica) bool {
 		return false
 	}
 	state := h.info.State
-	return state == process.Backoff || state == process.Exited || state == process.Fatal || h.info.isRetrying() ||
+	return state == process.Backoff || state == process.Exited || h.info.isGivenUp() || h.info.isRetrying() ||
 		h.info.Unhealthy != "" && !h.info.Gate.IsTolerated()
 }
 

@@ -129,14 +129,14 @@ func (h *replicaCopy) reportsLease() bool {
 	return h.info != nil && h.info.Leased && h.info.State.IsRunning()
 }
 
-// hasEnded reports whether a replica is FATAL or has exited for good, and no user has started it since.
+// hasEnded reports whether a replica was given up or has exited for good, and no user has started it since.
 func (r *replica) hasEnded() bool {
 	h := r.holder()
 	if h == nil || h.info == nil || h.isLeaving || h.isReplacing || h.info.Job {
 		return false
 	}
 	state := h.info.State
-	isDown := state == process.Fatal || state == process.Unknown || state == process.Exited && !h.info.WillRestart
+	isDown := h.info.isGivenUp() || state == process.Unknown || state == process.Exited && !h.info.WillRestart
 	return isDown && r.request.Clock <= h.info.Replica.Request
 }
 
@@ -437,6 +437,6 @@ func (l *layout) unstartedPerNode() map[*node]int {
 
 func (l *layout) isAboutToStart(r *replica) bool {
 	h := r.holder()
-	return h != nil && !r.isStopped && !r.hasFailedEarlier() && !l.options.IsJob &&
+	return h != nil && !r.isStopped && !r.hasEnded() && !r.hasFailedEarlier() && !l.options.IsJob &&
 		(h.info == nil || h.info.State == process.Stopped)
 }

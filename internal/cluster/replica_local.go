@@ -181,7 +181,7 @@ func (s *replicaScheduler) completeReplicaStatus(info *ProcessInfo) {
 	if info.State == process.Running && (old.State != process.Running || old.PID != info.PID) {
 		status.Succession = ""
 	}
-	if old.State == process.Running && info.NowMono-old.StartMono >= seconds(stableUptime) || info.isDueForNewRound() {
+	if old.hasRunStably(info.NowMono) || info.isDueForNewRound() {
 		status.FailedOn = ""
 	}
 }
@@ -216,7 +216,7 @@ func (s *replicaScheduler) stopIfRequested(l *layout, h *replicaCopy) {
 	}
 	request := s.lastLocalRequest(h.info)
 	order := Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: request.By}}
-	hasEnded := !h.info.Job && (h.info.State == process.Fatal || h.info.State == process.Exited)
+	hasEnded := !h.info.Job && (h.info.isGivenUp() || h.info.State == process.Exited)
 	switch {
 	case request.Value != settings.Stopped:
 	case h.info.isActive():

@@ -33,7 +33,7 @@ func (l *layout) forgetObsoleteMoves() {
 	maps.DeleteFunc(l.moving, func(index int, _ ReplicaHistory) bool { return l.byIndex[index] == nil })
 }
 
-// historyAfterFailure returns the history that a FATAL copy takes to its next node.
+// historyAfterFailure returns the history that a failed copy takes to its next node.
 func (h *replicaCopy) historyAfterFailure() ReplicaHistory {
 	history := h.info.Replica.ReplicaHistory
 	history.FailedOn = process.NewNameList(h.failedNodes()...)

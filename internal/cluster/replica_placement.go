@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-
-	"github.com/supvisors/supvisors/internal/process"
 )
 
 // rejectOffer returns why the definition that a node has published does not allow replicas there, or "".
@@ -155,16 +153,19 @@ func (s *replicaScheduler) hasOtherNode(l *layout, r *replica) bool {
 	return s.chooseReplicaNode(l, r, []string{r.holder().node.id.Identifier}) != nil
 }
 
-// failedNodes returns the identifiers of the nodes on which a FATAL replica has been tried, including its holder.
+// failedNodes returns the identifiers of the nodes on which a failed replica has been tried, including its holder.
 func (h *replicaCopy) failedNodes() []string {
 	return appendNew(h.info.Replica.FailedOn.Names(), h.node.id.Identifier)
 }
 
 // mayRetryElsewhere reports whether a replica that has ended is tried on another node.
 func (s *replicaScheduler) mayRetryElsewhere(l *layout, r *replica) bool {
-	h := r.holder()
-	return h.info.State == process.Fatal && l.plan == nil && !l.isManualTask &&
-		s.chooseReplicaNode(l, r, h.failedNodes()) != nil
+	return r.holder().info.isGivenUp() && l.plan == nil && s.hasUntriedNode(l, r)
+}
+
+// hasUntriedNode reports whether another node would try a replica if its holder gave it up.
+func (s *replicaScheduler) hasUntriedNode(l *layout, r *replica) bool {
+	return !l.isManualTask && s.chooseReplicaNode(l, r, r.holder().failedNodes()) != nil
 }
 
 // maxListedNodes limits the nodes that the reason of a pending replica names.

@@ -119,7 +119,8 @@ type StoredSettings struct {
 }
 
 // ReplicaStatus is the part of a ProcessInfo that only replicas have. The driver fills in the embedded Replica and
-// CheckTimeout, and the Core of the replica's node adds the rest. A new Master continues from these values.
+// the fields about health checks, and the Core of the replica's node adds the rest. A new Master continues from these
+// values.
 type ReplicaStatus struct {
 	process.Replica
 	ReplicaHistory
@@ -137,11 +138,16 @@ type ReplicaStatus struct {
 	IsLeaving bool `json:"leaving,omitempty"`
 	// CheckTimeout limits one health check. It is 0 if the replica has none, or its node's release lacks CheckReplica.
 	CheckTimeout time.Duration `json:"check_timeout,omitempty"`
+	// UnhealthyStop says why alive_action=stop has stopped the replica. It is empty unless the replica is still STOPPED
+	// for that reason. Releases up to 0.5 do not send it.
+	UnhealthyStop string `json:"unhealthy_stop,omitempty"`
+	// UnhealthyStopDelay is as in process.Spec.
+	UnhealthyStopDelay time.Duration `json:"unhealthy_stop_delay,omitempty"`
 }
 
 // ReplicaHistory is what a replica takes along when it moves to another node.
 type ReplicaHistory struct {
-	// FailedOn lists the identifiers of the earlier nodes on which the replica was FATAL.
+	// FailedOn lists the identifiers of the earlier nodes that have given the replica up; see isGivenUp.
 	FailedOn process.NameList `json:"failed_on,omitempty"`
 	// IsDisplaced is true if the replica had to leave a node on which it ran, and has not been RUNNING since.
 	IsDisplaced bool `json:"displaced,omitempty"`

@@ -247,7 +247,7 @@ func (t *restartTarget) update(before, now ReplicaView) {
 	case t.isOld || info == nil || info.Job:
 	case info.State == process.Running:
 		t.wasRunning = true
-	case info.State == process.Backoff || info.crashed():
+	case info.State == process.Backoff || info.crashed() || info.isGivenUp():
 		t.hasFailedStart = !t.wasRunning
 		t.hasCrashed = t.wasRunning
 	}

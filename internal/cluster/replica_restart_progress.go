@@ -39,7 +39,8 @@ func (r ReplicaView) isOnItsWay() bool {
 	if r.Progress != ReplicaChanging || r.Info == nil {
 		return false
 	}
-	return r.Info.State != process.Backoff && !r.Info.crashed() && r.Info.Replica.FailedOn == ""
+	return r.Info.State != process.Backoff && !r.Info.crashed() && !r.Info.isGivenUp() &&
+		r.Info.Replica.FailedOn == ""
 }
 
 // isClaimedByCommand reports whether a user's command has claimed the stop of a replica. The restart of a single

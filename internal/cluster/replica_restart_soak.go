@@ -176,7 +176,7 @@ func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 	switch isSame := isSameRun(t.soak.Replica, v); {
 	case isGone, !isSame && isCommanded:
 		t.soak = nil
-	case !isSame && h.info.State == process.Stopping:
+	case !isSame && (h.info.State == process.Stopping || h.info.Replica.UnhealthyStop != ""):
 		t.failure = "its node has had to stop it; see supervisorctl why " + v.Name.String()
 	case !isSame && !l.options.HasDomain && t.hasEndedAsBefore(r.control.before[l.controlledID(v)], h.info):
 		t.hasPassed = true

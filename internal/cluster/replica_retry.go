@@ -9,6 +9,17 @@ import "github.com/supvisors/supvisors/internal/process"
 // reached its maximum.
 const retriesPerRound = 5
 
+// isGivenUp reports whether a replica has failed on its node, because it is FATAL or alive_action=stop has stopped it.
+func (p *ProcessInfo) isGivenUp() bool {
+	return p.State == process.Fatal || p.Replica.UnhealthyStop != ""
+}
+
+// hasRunStably reports whether a RUNNING replica has worked for stableUptime by now, a monotonic time of its node. The
+// time that a health check needs to fail does not count, or a replica with a slow check would move forever.
+func (p *ProcessInfo) hasRunStably(now float64) bool {
+	return p.State == process.Running && now-p.StartMono >= seconds(stableUptime+p.Replica.UnhealthyStopDelay)
+}
+
 // isRetrying reports whether a node is restarting a replica that was FATAL. The replica counts as stuck until it is
 // RUNNING, so that neither a drain nor a roll-out waits for endless retries. The receiver may be nil.
 func (p *ProcessInfo) isRetrying() bool {

@@ -85,6 +85,9 @@ type ReplicaView struct {
 	IsStoppedHere bool
 	// WillMove is true if the replica is leaving its node, or will leave when its turn comes.
 	WillMove bool
+	// WouldMoveIfFatal is true if the replica has been restarted automatically, and another node would try it if it
+	// became FATAL.
+	WouldMoveIfFatal bool
 	// HeldBack is a clause that says why a replica stays on a node that it should leave, or "".
 	HeldBack string
 	// AwaitsCatchUp is true if a roll-out has left out the replica's node, and no other node can take the replica.
@@ -290,6 +293,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.Identifier = h.node.id.Identifier
 		v.Nick = h.node.id.Nick
 		v.Info = h.info
+		v.WouldMoveIfFatal = h.info != nil && h.info.Restarts > 0 && s.hasUntriedNode(l, r)
 		v.awaitsRunReport = v.Progress == ReplicaStopped && r.taskRun.Value == settings.Begun && !v.HasSucceeded
 		v.IsSpared = l.offers[h.node] != nil && slices.Contains(l.offers[h.node].Spared, r.name)
 		v.HasMissedRestart = r.missesAny(l.completedRestarts())
@@ -330,7 +334,7 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 	case h.info == nil:
 		return ReplicaChanging, "it is being placed"
 	case r.hasEnded() && s.mayRetryElsewhere(l, r):
-		return ReplicaChanging, "it is FATAL on " + nick + ", and another node will try it"
+		return ReplicaChanging, "it is " + h.info.State.String() + " on " + nick + ", and another node will try it"
 	case r.hasEnded():
 		return ReplicaStuck, s.explainEnd(h, h.info.WillRetry && !l.isSpare(r))
 	case h.info.State == process.Starting && h.info.WaitsForOthers:
@@ -417,13 +421,16 @@ func oldMasterReason(master *node) string {
 	return "the Master " + master.id.Nick + " runs a release of supvisors that does not support replicas: upgrade it"
 }
 
-// explainEnd returns why a replica that is FATAL or has exited stays down.
+// explainEnd returns why a replica that was given up or has exited stays down.
 func (s *replicaScheduler) explainEnd(h *replicaCopy, willRetry bool) string {
-	if h.info.State != process.Fatal {
+	if !h.info.isGivenUp() {
 		return "it has exited on " + h.node.id.Nick + ": " + cmp.Or(h.info.How, h.info.failureReason())
 	}
 	nicks := mapSlice(s.core.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
 	text := "it has failed on " + strings.Join(nicks, ", ")
+	if reason := h.info.Replica.UnhealthyStop; reason != "" {
+		return text + ": alive_action=stop has stopped it, because " + reason
+	}
 	if willRetry {
 		text += ", and is retried automatically"
 	}

@@ -175,6 +175,8 @@ type ProcessInfo struct {
 	IsRejoining bool `json:"is_rejoining,omitempty"`
 	// Outcome is the latest outcome of a job. Earlier releases do not send it.
 	Outcome process.Outcome `json:"outcome,omitzero"`
+	// DelayedRun is as in process.Info. Releases up to 0.5 do not send it.
+	DelayedRun int64 `json:"delayed_run,omitempty"`
 
 	// Services lists the services that the process offers, in the format of process.JoinServices.
 	Services string `json:"services,omitempty"`

@@ -218,6 +218,11 @@ func (p *proc) holdsUpSequence() bool {
 	return p.rules.Required && p.rules.StartingFailure != rules.StartingFailureContinue
 }
 
+// precedesRunning reports whether another process of the application is up, and comes after p in the start sequence.
+func (p *proc) precedesRunning(other *proc) bool {
+	return other.rules.StartSequence > p.rules.StartSequence && other.state.IsRunning()
+}
+
 // applyStartingFailure applies the starting_failure_strategy of a required process, whose ticket has ended.
 func (c *Core) applyStartingFailure(t *ticket) {
 	p, later := t.proc, waitingAfter(t)
@@ -233,6 +238,10 @@ func (c *Core) applyStartingFailure(t *ticket) {
 		if t.Kind == plan.Step && len(later) == 0 {
 			return
 		}
+	}
+	// A roll-out whose step has failed is rolled back, so the programs that it has not restarted yet keep serving.
+	if t.Kind == plan.Rollout && p.isStep() && slices.ContainsFunc(p.app.procs, p.precedesRunning) {
+		stops = false
 	}
 	if stops {
 		c.log(Warn, "application %s: stop requested, %s is required and did not start", p.app.name, p.ns)

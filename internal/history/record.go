@@ -92,6 +92,7 @@ const (
 	// EventParallelStart means that a run of a job started, or failed to start, while other runs were active.
 	EventParallelStart  Event = "parallel_start"
 	EventSkippedRun     Event = "skipped_run" // Due runs of a job were left out by design.
+	EventDelayedRun     Event = "delayed_run" // A fault holds up a run of a job, which may still start.
 	EventMissedRun      Event = "missed_run"  // A fault has prevented due runs of a job.
 	EventLostRun        Event = "lost_run"    // The node of a job was lost during a run.
 	EventUnexpectedExit Event = "unexpected_exit"

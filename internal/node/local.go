@@ -82,6 +82,7 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	info.LacksAutostart = info.RunPolicy == cluster.RunAlways && !p.Spec.Autostart
 	info.FatalRetries = p.Info.FatalRetries
 	info.Outcome = p.Info.Outcome
+	info.DelayedRun = p.Info.DelayedRun
 	info.IsRejoining = p.Info.IsRejoining
 	info.Leased = p.Info.Leased
 	info.IsUnready = p.Info.IsUnready
@@ -93,6 +94,10 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		info.Replica.Replica = *p.Spec.Replica
 		if p.Spec.HealthCheck().Kind != process.NoCheck {
 			info.Replica.CheckTimeout = p.Spec.AliveTimeout
+		}
+		info.Replica.UnhealthyStopDelay = p.Spec.UnhealthyStopDelay()
+		if p.Info.IsStoppedAsUnhealthy(p.Spec) {
+			info.Replica.UnhealthyStop = p.Info.Cause.Why
 		}
 	}
 	if p.Spec.Services != nil {

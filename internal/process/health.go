@@ -3,6 +3,8 @@ package process
 import (
 	"log/slog"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
 )
 
 // Unhealthy describes a RUNNING process that fails a health check but is left running (see Spec.ActionFor). The
@@ -90,4 +92,19 @@ func handleAlive(s *step, ev Event) error {
 	}
 	s.emit(HealthChanged{Info: s.Info()})
 	return nil
+}
+
+// IsStoppedAsUnhealthy reports whether alive_action=stop has stopped a service, which has not been started since.
+func (i *Info) IsStoppedAsUnhealthy(s *Spec) bool {
+	return i.State == Stopped && !i.Again && i.Cause.Kind == caller.ReasonNotAlive && s.AliveAction == AliveStop &&
+		s.Schedule == ""
+}
+
+// UnhealthyStopDelay returns how long a process may have been sick when alive_action=stop stops it. It returns 0 for
+// the other actions.
+func (s *Spec) UnhealthyStopDelay() time.Duration {
+	if s.AliveAction != AliveStop {
+		return 0
+	}
+	return max(time.Duration(s.AliveFailures)*(s.AlivePeriod+s.AliveTimeout), s.Watchdog)
 }

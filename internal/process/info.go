@@ -86,6 +86,9 @@ type Info struct {
 	PendingRun int64
 	// UnreportedMiss is the first due time, in Unix seconds, that a fault has left without an outcome so far, or 0.
 	UnreportedMiss int64
+	// DelayedRun is the due time, in Unix seconds, of a late run that may still start or has just started, or 0. It is set
+	// only if Outcome is a miss.
+	DelayedRun int64
 
 	Restarts int // Restarts counts automatic restarts since the last requested start.
 	// FlappingUntil is the time until which the process counts as being in a restart loop, or zero.

@@ -123,6 +123,8 @@ type Snapshot struct {
 	Outcome    Outcome  `json:"outcome,omitzero"`
 	Open       OpenRuns `json:"open_runs,omitzero"`
 	Overrun    Overrun  `json:"overrun,omitzero"`
+	// Delayed is the due time, in Unix seconds, that was last found to be delayed. It is 0 once that delay is over.
+	Delayed int64 `json:"delayed,omitempty"`
 
 	// Parallel lists the additional runs of a job with overlap=allow, oldest first.
 	Parallel []ParallelRun `json:"parallel,omitempty"`
@@ -347,6 +349,7 @@ func (m *Machine) Info() Info {
 	info.StaysDown = m.spec.Replica != nil &&
 		(info.State == Exited && m.m.RestartAt.IsZero() || info.State == Fatal && m.m.RetryAt.IsZero())
 	info.PendingRun = m.m.PendingRun
+	info.DelayedRun = m.delayedRun()
 	if m.m.Open.Fault != "" {
 		info.UnreportedMiss = m.m.Open.First.Unix()
 	}

@@ -8,6 +8,7 @@ import (
 
 // Every node of a cluster-wide job notes each due time, and forgets it when it learns that a node has run it or reported
 // it. The chosen node reports the rest, so a due time gets its outcome even if the node that should run it is lost.
+// A run that may still start is reported as delayed, and stays open.
 
 // OpenRuns is a series of due times that have neither a run nor an outcome yet. The zero value is the empty series.
 type OpenRuns struct {
@@ -95,6 +96,9 @@ func (s *step) settleOpenRuns() {
 	}
 	s.forgetRunsOfOthers()
 	if open.First.IsZero() {
+		if s.unfinishedRun() == 0 {
+			s.m.Delayed = 0
+		}
 		return
 	}
 	if job.LacksMajority {
@@ -119,7 +123,8 @@ func (s *step) settleOpenRuns() {
 	case job.RunningOn != "" && s.m.State.IsStopped():
 		s.skipOpenRuns("the previous run has not ended on " + job.RunningOn)
 	case s.isDue(s.openRunsDeadline()):
-		// The run is not started late, because a lost node may have begun it. Only catch_up accepts that risk.
+		// The run of another node is not started late, because that node may have begun it. Only catch_up accepts that
+		// risk.
 		switch {
 		case s.ownership.Unplaced:
 			open.Fault = cmp.Or(open.Fault, "no node could run it")
@@ -128,8 +133,45 @@ func (s *step) settleOpenRuns() {
 		case open.RunningOn == "":
 			open.Fault = cmp.Or(open.Fault, reasonNotTaken)
 		}
-		s.closeOpenRuns(open.Last, "the previous run had not ended on "+open.RunningOn)
+		if open.Fault != "" && s.unfinishedRun() == open.Last {
+			s.delayLastOpenRun()
+		} else {
+			s.closeOpenRuns(open.Last, "the previous run had not ended on "+open.RunningOn)
+		}
 	}
+}
+
+// unfinishedRun returns the due time of the run that this node is starting or running, or that catch_up will make up
+// for. It returns 0 if there is no such run.
+func (m *Machine) unfinishedRun() int64 {
+	if m.m.State.IsStopped() {
+		return m.m.PendingRun
+	}
+	return max(m.m.Due, m.m.PendingRun)
+}
+
+// delayedRun returns the value of Info.DelayedRun.
+func (m *Machine) delayedRun() int64 {
+	switch o := m.m.Outcome; {
+	case o.Result != RunMissed || o.IsStalled:
+		return 0
+	case m.m.Delayed != 0:
+		return m.unfinishedRun()
+	}
+	return m.m.PendingRun
+}
+
+// delayLastOpenRun reports the last open run as delayed. If there are earlier ones, it reports those as missed instead.
+func (s *step) delayLastOpenRun() {
+	open := &s.m.Open
+	s.m.Delayed = open.Last
+	open.Noted = s.now.Unix()
+	if open.First.Unix() == open.Last {
+		s.omitRuns(RunDelayed, open.Fault, open.First, open.Last)
+		return
+	}
+	s.omitRuns(RunMissed, open.Fault, open.First, open.Last-1)
+	open.First = time.Unix(open.Last, 0)
 }
 
 // forgetRunsOfOthers removes the open runs that the cluster has begun, or that another node has reported as missed.
@@ -141,7 +183,8 @@ func (s *step) forgetRunsOfOthers() {
 	if job.LastBegun != 0 && (s.ownership.RunsOn != "" || !IsAhead(job.LastBegun, s.now.Unix())) {
 		s.forgetOpenRuns(job.LastBegun + max(1, int64(s.plan.Interval()/time.Second)) - 1)
 	}
-	if job.Outcome.Result == RunMissed && !IsAhead(job.Outcome.Time, s.now.Unix()) {
+	isOwnDelay := job.Outcome.Time == s.m.Delayed
+	if job.Outcome.Result == RunMissed && !isOwnDelay && !IsAhead(job.Outcome.Time, s.now.Unix()) {
 		s.forgetOpenRuns(job.Outcome.Time)
 	}
 }
@@ -163,7 +206,8 @@ func (m *Machine) hasBegunOpenRun() bool {
 // openRunsDeadline returns when this node reports the open runs, or zero if it must wait for other events.
 func (m *Machine) openRunsDeadline() time.Time {
 	open, job := m.m.Open, m.ownership.Job
-	if open.First.IsZero() || m.ownership.RunsOn != "" {
+	isReportedAsDelayed := open.Last == m.m.Delayed && open.Last == m.unfinishedRun()
+	if open.First.IsZero() || m.ownership.RunsOn != "" || isReportedAsDelayed {
 		return time.Time{}
 	}
 	delay := missDelay

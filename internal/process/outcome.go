@@ -19,6 +19,9 @@ const (
 	RunFailed    Result = "failed"
 	RunSkipped   Result = "skipped" // The run was left out by design, for example because of the option overlap.
 	RunMissed    Result = "missed"  // A fault has prevented the run.
+	// RunDelayed means that a fault holds the run up, but the run may still start. An Outcome has RunMissed instead,
+	// because it is stored and outlasts the wait. Info.DelayedRun tells the two apart.
+	RunDelayed Result = "delayed"
 )
 
 // Outcome is the latest success, failure or miss of a job. A skipped run and a user's stop do not replace it.
@@ -113,7 +116,7 @@ func (i *Info) DescribeExit() string {
 
 // Omission describes consecutive due times of a job that have no run of their own.
 type Omission struct {
-	// Result is RunSkipped or RunMissed.
+	// Result is RunSkipped, RunMissed or RunDelayed.
 	Result Result
 	Reason string
 	First  time.Time
@@ -132,6 +135,8 @@ func (o Omission) Describe(name string) string {
 		return fmt.Sprintf("at least %d runs of %s since %s were %s: %s", o.Count, name, first, o.Result, o.Reason)
 	case o.Count > 1:
 		return fmt.Sprintf("%d runs of %s since %s were %s: %s", o.Count, name, first, o.Result, o.Reason)
+	case o.Result == RunDelayed:
+		return fmt.Sprintf("the run of %s at %s is delayed: %s", name, first, o.Reason)
 	case o.Result == RunMissed:
 		return fmt.Sprintf("the run of %s at %s was missed: %s", name, first, o.Reason)
 	}
@@ -144,14 +149,19 @@ func (s *step) omitRuns(result Result, reason string, first time.Time, last int6
 		return
 	}
 	o := Omission{Result: result, Reason: reason, First: first}
+	latest := last
 	for due := first; !due.IsZero() && due.Unix() <= last && o.Count < maxCountedRuns; due = s.plan.Next(due) {
 		o.Count++
+		latest = due.Unix()
+	}
+	if o.Count == maxCountedRuns {
+		latest = last
 	}
 	if o.Count == 0 {
 		return
 	}
-	if result == RunMissed {
-		s.setOutcome(Outcome{Result: RunMissed, Reason: reason, Time: last, Since: first.Unix()})
+	if result != RunSkipped {
+		s.setOutcome(Outcome{Result: RunMissed, Reason: reason, Time: latest, Since: first.Unix()})
 		s.log(slog.LevelWarn, "%s", o.Describe("'"+s.spec.Name+"'"))
 	}
 	s.emit(RunChanged{Info: s.Info(), Omitted: o})

@@ -32,7 +32,10 @@ func TestOutcomes(t *testing.T) {
 		{"clock of another node", []any{leased("", ClusterJob{LastBegun: noon.Unix() + 7200}), DoSchedule{}, time.Minute,
 			TimerFired{}, LeaseChecked{}, ChildSpawned{PID: 12}, exit(0)}, "clock 2h0m0s", RunSucceeded},
 		{"no majority", []any{leased("", ClusterJob{LacksMajority: true}), DoSchedule{}, time.Minute, TimerFired{},
-			missDelay, TimerFired{}}, "1 missed: " + reasonNoMajority, RunMissed},
+			missDelay, TimerFired{}}, "1 delayed: " + reasonNoMajority, RunMissed},
+		{"no majority until the next run", []any{leased("", ClusterJob{LacksMajority: true}), DoSchedule{}, time.Minute,
+			TimerFired{}, missDelay, TimerFired{}, missDelay, TimerFired{}, time.Hour, TimerFired{}, missDelay, TimerFired{}},
+			"1 delayed: " + reasonNoMajority + "; 1 missed: " + reasonNoMajority, RunMissed},
 		{"node lost", []any{leased("n2", ClusterJob{}), DoSchedule{}, time.Minute, TimerFired{},
 			leased("", ClusterJob{LostNodes: "n2"}), missDelay, TimerFired{}}, "1 missed: its node n2 was lost", RunMissed},
 		{"node drained", []any{leased("n2", ClusterJob{}), DoSchedule{}, time.Minute, TimerFired{},
@@ -96,5 +99,28 @@ func TestLongOutageHasFewReports(t *testing.T) {
 	}
 	if reports < 2 || reports > 12 {
 		t.Errorf("got %d reports in an hour, want 2 to 12", reports)
+	}
+}
+
+func TestDelayedRunLastsWhileTheRunMayStart(t *testing.T) {
+	for name, tt := range map[string]struct {
+		events    []any
+		isDelayed bool
+	}{
+		"waits":   {[]any{time.Minute}, true},
+		"runs":    {[]any{LeaseChecked{}, ChildSpawned{PID: 12}}, true},
+		"ends":    {[]any{LeaseChecked{}, ChildSpawned{PID: 12}, exit(0)}, false},
+		"stopped": {[]any{DoStop{}, DoSchedule{}}, false},
+		"refused": {[]any{LeaseChecked{Refusal: "the node is drained"}}, false},
+	} {
+		s := newStage(t, job(nil))
+		s.m.SetOwnership(Ownership{Leased: true, Job: ClusterJob{LacksMajority: true}})
+		s.play(DoSchedule{})
+		due := s.m.Info().NextRun
+		s.play(due.Sub(s.now), TimerFired{}, missDelay, TimerFired{})
+		s.play(tt.events...)
+		if got := s.m.Info().DelayedRun; (got == due.Unix()) != tt.isDelayed {
+			t.Errorf("%s: DelayedRun is %d for the run at %d", name, got, due.Unix())
+		}
 	}
 }

@@ -227,7 +227,7 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	// STARTING is announced before the spawn. A restart has to know which replicas have a child already.
 	hasSpawned := now.State == process.Starting && before.PID == 0 && now.PID != 0 && m.isReplica()
 	isNews := waitChanged || replanned || hasSpawned || before.Version != now.Version ||
-		before.IsRejoining != now.IsRejoining
+		before.IsRejoining != now.IsRejoining || before.DelayedRun != now.DelayedRun
 	// An outdated state would overwrite the newer state that the cluster has already received, such as FATAL
 	// after BACKOFF.
 	if s.deps.WaitChanged != nil && isNews && !m.IsOutdated(now) {

@@ -56,6 +56,8 @@ type Trial struct {
 	isSurplus func(*process.Spec) bool
 	// onSoak is nil unless OnSoak was called.
 	onSoak func()
+	// beforeUpdate is nil unless BeforeUpdate was called.
+	beforeUpdate func()
 	// beforeBatch holds the functions that were passed to BeforeBatch, in that order.
 	beforeBatch []func(context.Context, []process.Namespec)
 	// spares is set from ProveSparesFirst until the step begins.

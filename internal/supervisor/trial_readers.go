@@ -89,6 +89,9 @@ func (r *Readers) KeepOlder(since time.Time, paths, different []string) {
 func (r *Readers) Update(paths []string, wanted func(group string) bool) {
 	t, changed := r.trial, r.keepPending(paths)
 	if wanted != nil {
+		if t.beforeUpdate != nil {
+			t.beforeUpdate()
+		}
 		stale := t.s.staleIn(wanted)
 		r.reload(changed, func(m *proc) bool {
 			return len(m.spec.Dependencies) == 0 && !slices.Contains(stale, m.namespec())

@@ -9,8 +9,9 @@ import (
 
 // Update applies the most recently read configuration to the wanted groups. It replaces one process at a time,
 // dependencies first, and replicas as their budget allows. The processes of a new group start together.
-func (t *Trial) Update(wanted func(group string) bool) {
-	cfg := t.s.loaded.Load()
+func (t *Trial) Update(wanted func(group string) bool) { t.updateTo(t.s.loaded.Load(), wanted) }
+
+func (t *Trial) updateTo(cfg *loadedConfig, wanted func(group string) bool) {
 	changes := t.s.changesOf(cfg.Config, wanted)
 	specs := map[string][]*process.Spec{}
 	for _, g := range cfg.Groups {

@@ -36,6 +36,8 @@ type Replica struct {
 	Reason      string `xmlrpc:"reason"`
 	Description string `xmlrpc:"description"`
 	IsSpare     bool   `xmlrpc:"spare"`
+	// IsStoppedAsUnhealthy is true if the replica should run, but alive_action=stop has stopped it.
+	IsStoppedAsUnhealthy bool `xmlrpc:"stopped_unhealthy"`
 
 	Program *Program `xmlrpc:"-"`
 }

@@ -193,7 +193,7 @@ func (o *operation) restartInTurn(ctx context.Context, words ...string) error {
 		case r.Program.IsJob && isApp, slices.Contains(services, r):
 		case r.Program.IsJob:
 			jobs = append(jobs, r)
-		case r.State != process.Stopped.String(), startsStopped:
+		case r.State != process.Stopped.String(), r.IsStoppedAsUnhealthy, startsStopped:
 			services = append(services, r)
 		case !IsSelection(first):
 			hasSkipped = true
@@ -378,7 +378,7 @@ func (o *operation) restartEach(ctx context.Context, word string, replicas []Rep
 			break
 		}
 		isUp := r.State == process.Running.String() || r.State == process.Starting.String()
-		isFailedService := !r.Program.IsJob && r.State == process.Fatal.String()
+		isFailedService := !r.Program.IsJob && r.State == process.Fatal.String() || r.IsStoppedAsUnhealthy
 		if !isUp && !isFailedService && !o.isUnnamedJob(r.Namespec()) {
 			if !IsSelection(word) {
 				o.report(stopAction, r.Label(), rpc.NotRunning, ops.WithHint("", r.Reason))

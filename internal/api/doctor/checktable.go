@@ -170,8 +170,8 @@ var checkTable = []struct {
 		},
 		{
 			Check:   Missed,
-			Meaning: "A job has missed a run, or its run hangs. The problem lasts until a run succeeds.",
-			Remedy:  "Remove the cause. `start NAME` runs the job at once.",
+			Meaning: "A job has missed a run, or its run is delayed or hangs. The problem lasts until a run succeeds.",
+			Remedy:  "Remove the cause. A delayed run then starts by itself. After a missed run, `start NAME` runs the job.",
 
 			rank:           rankFailedRun,
 			isClusterWide:  true,

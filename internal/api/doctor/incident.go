@@ -217,6 +217,9 @@ func (in *incident) describe() Problem {
 	} else {
 		in.addSuspect(&p)
 	}
+	if in.program != nil {
+		in.adviseMove(&p)
+	}
 	if p.Change == nil && in.facts.findRollout(p.App) == nil { // The process may belong to a release or a set.
 		p.Command = cmp.Or(p.Rollback, p.Command)
 	}

@@ -106,6 +106,17 @@ func (in *incident) describeReplicas(p *Problem) {
 	p.Processes = slices.Compact(p.Processes)
 }
 
+// adviseMove adds the options that move a flapping replica off its node, if another node could take the replica.
+func (in *incident) adviseMove(p *Problem) {
+	first := in.findings[0]
+	r := in.findReplica(first.Name, first.At)
+	if first.Check != Flapping || p.IsLeaseLost || r == nil || !r.WouldMoveIfFatal {
+		return
+	}
+	p.Hint += "; if its host may be at fault, set restart_limit=3/600 so that it moves to another node, " +
+		"and retry_fatal=60 so that it is retried if it fails on all"
+}
+
 // servingCount returns how many of the desired replicas serve well, or have a surplus copy that stands in for them.
 func (in *incident) servingCount() int {
 	count := in.program.Running - in.program.Unhealthy

@@ -14,22 +14,28 @@ import (
 // The state of a job's process is lost in a move or a restart, and changes with each run. The problem of a job
 // therefore comes from its outcome. The state counts only if there is no outcome, as on a node with an earlier release.
 
-// DescribeOutcome returns a clause about a failed or missed run, or "" for any other outcome.
-func DescribeOutcome(o process.Outcome) string {
+// DescribeOutcome returns a clause about a failed, delayed or missed run, or "" for any other outcome. delayedRun is the
+// job's latest process.Info.DelayedRun.
+func DescribeOutcome(o process.Outcome, delayedRun int64) string {
 	switch o.Result {
 	case process.RunFailed:
 		return "its last run has failed: " + o.Reason
 	case process.RunMissed:
-		if o.IsStalled {
+		switch {
+		case o.IsStalled:
 			return "it seems to hang, and has missed runs: " + o.Reason
+		case delayedRun == o.Time && delayedRun != 0:
+			return "its last run is delayed: " + o.Reason
+		case delayedRun > o.Time:
+			return "its last run is delayed, and the one before was missed: " + o.Reason
 		}
 		return "its last run was missed: " + o.Reason
 	}
 	return ""
 }
 
-// outcomeProblem describes the failed or missed run in the outcome of a job. The start argument is the command that the
-// hint suggests for running the job.
+// outcomeProblem describes the failed, delayed or missed run in the outcome of a job. The start argument is the command
+// that the hint suggests for running the job.
 func outcomeProblem(i *process.Info, start string) Problem {
 	name, o := i.Namespec().String(), i.Outcome
 	p := Problem{
@@ -37,7 +43,7 @@ func outcomeProblem(i *process.Info, start string) Problem {
 		Name:     name,
 		App:      i.Group,
 		Check:    Exited,
-		Problem:  DescribeOutcome(o),
+		Problem:  DescribeOutcome(o, i.DelayedRun),
 		Hint:     fmt.Sprintf("supervisorctl why %s shows more; %s %[1]s tries again", name, start),
 		Impact:   "the job's work is not done until a run succeeds",
 		Evidence: []string{name + ": " + o.Reason},
@@ -59,6 +65,12 @@ func outcomeProblem(i *process.Info, start string) Problem {
 		if o.RunTimes.Since != 0 {
 			p.Evidence[0] = fmt.Sprint("its longest recent success took ", o.RunTimes.Longest().Round(time.Millisecond))
 		}
+	case o.Result == process.RunMissed && i.DelayedRun != 0 && i.DelayedRun >= o.Time:
+		p.Check = Missed
+		p.IsDelayed = true
+		p.Command = WhyCommand(name)
+		p.Hint = "remove the cause if it lasts; " + delayedHint
+		p.Evidence = []string{"the delayed run was due at " + time.Unix(i.DelayedRun, 0).UTC().Format(time.RFC3339)}
 	case o.Result == process.RunMissed:
 		p.Check = Missed
 		p.Command = start + " " + name
@@ -67,6 +79,9 @@ func outcomeProblem(i *process.Info, start string) Problem {
 	}
 	return p
 }
+
+// delayedHint ends the advice for a delayed run. A start by hand would run the job twice.
+const delayedHint = "the delayed run then starts by itself"
 
 // adviseMajorityFirst replaces the advice to start a missed cluster-wide job while the node self has no majority,
 // without which the job cannot start.
@@ -82,6 +97,9 @@ func adviseMajorityFirst(self string, found []Problem) {
 			continue
 		}
 		p.Hint = "bring a majority of the voters back; then supervisorctl start " + p.Name + " runs it at once"
+		if p.IsDelayed {
+			p.Hint = "bring a majority of the voters back; " + delayedHint
+		}
 		p.Command = WhyCommand(p.Name)
 		if absent >= 0 {
 			p.Command = found[absent].Command
@@ -125,7 +143,9 @@ func withOutcomes(v *cluster.View, job *cluster.ProcessView, start string, found
 		if !at.Info.Outcome.IsProblem() || job.IsReplica && isStoppedReplica(v, at.Info) {
 			continue
 		}
-		p := outcomeProblem(toProcessInfo(at.Info), start)
+		info := toProcessInfo(at.Info)
+		info.DelayedRun = delayedRun(v, job)
+		p := outcomeProblem(info, start)
 		switch {
 		case !isClusterWide:
 			p.At = at.Identifier
@@ -141,6 +161,16 @@ func withOutcomes(v *cluster.View, job *cluster.ProcessView, start string, found
 		found = append(found, p)
 	}
 	return found
+}
+
+// delayedRun returns the latest delayed run of a job on the running nodes, or 0.
+func delayedRun(v *cluster.View, job *cluster.ProcessView) (due int64) {
+	for _, at := range job.Infos {
+		if isNodeRunning(v, at.Identifier) {
+			due = max(due, at.Info.DelayedRun)
+		}
+	}
+	return due
 }
 
 // latestOutcome reduces the copies of a cluster-wide job to the one with the latest outcome. It returns nil if a node

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -82,6 +83,43 @@ func TestMissedJobNeedsAMajorityToStart(t *testing.T) {
 	for self, want := range map[string]string{"n1": "supervisorctl why n3", "n2": "supervisorctl start shop:job"} {
 		if got := Merge(self, found)[0].Command; got != want {
 			t.Errorf("on %s: got %q, want %q", self, got, want)
+		}
+	}
+}
+
+func TestDelayedRunGetsNoAdviceToStart(t *testing.T) {
+	const due = 1000
+	for _, c := range []struct {
+		name       string
+		delayedRun int64
+		waiter     cluster.InstanceState
+		want       string
+		isLost     bool
+	}{
+		{"waits", due, cluster.InstanceRunning, "is delayed: ", false},
+		{"a later run waits", due + 60, cluster.InstanceRunning, "is delayed, and the one before was missed: ", false},
+		{"the waiting node is lost", due, cluster.InstanceStopped, "run was missed: ", true},
+		{"nothing waits", 0, cluster.InstanceRunning, "run was missed: ", true},
+	} {
+		v := &cluster.View{Instances: []*cluster.InstanceView{
+			{Identity: cluster.Identity{Identifier: "n1:9001", Nick: "n1"}, State: cluster.InstanceRunning},
+			{Identity: cluster.Identity{Identifier: "n2:9001", Nick: "n2"}, State: c.waiter},
+		}}
+		idle := cluster.ProcessInfo{Job: true, NextRun: 1, Outcome: process.Outcome{Result: process.RunMissed, Time: due}}
+		waiting := idle
+		waiting.DelayedRun = c.delayedRun
+		job := &cluster.ProcessView{Infos: []cluster.ProcessAt{
+			{Identifier: "n1:9001", Info: &idle}, {Identifier: "n2:9001", Info: &waiting},
+		}}
+		job.Rules.Partition = rules.Quorum
+		found := withOutcomes(v, job, localStart, nil)
+		withoutMajority := []Problem{found[0], {Node: "n1", Check: Majority, Severity: Error}}
+		adviseMajorityFirst("n1", withoutMajority)
+		for _, p := range []Problem{found[0], withoutMajority[0]} {
+			advisesStart := strings.Contains(p.Hint+p.Command, localStart)
+			if p.Check != Missed || !strings.Contains(p.Problem, c.want) || advisesStart != c.isLost {
+				t.Errorf("%s: got %s: %s; %s", c.name, p.Check, p.Problem, p.Hint)
+			}
 		}
 	}
 }

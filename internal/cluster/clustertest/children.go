@@ -87,6 +87,9 @@ func (n *Node) spawnChild(ch *child) {
 		ch.tries = 0
 		n.judgePage(ch)
 		n.setState(ch, process.Running)
+		if p.UnhealthyAfter > 0 {
+			n.afterForChild(ch, p.UnhealthyAfter, func() { n.stopAsUnhealthy(ch) })
+		}
 		if p.ExitsAfter > 0 {
 			n.afterForChild(ch, p.ExitsAfter, func() {
 				ch.info.Expected = p.ExitCode == 0
@@ -132,6 +135,16 @@ func (n *Node) restart(ch *child) {
 			ch.isStartOver = false
 			n.launch(ch)
 		}
+	})
+}
+
+// stopAsUnhealthy stops a replica as alive_action=stop does.
+func (n *Node) stopAsUnhealthy(ch *child) {
+	ch.info.Origin = cluster.OriginNode
+	n.setState(ch, process.Stopping)
+	n.afterForChild(ch, ch.prog.StopDuration+time.Millisecond, func() {
+		ch.info.Replica.UnhealthyStop = "it was not alive"
+		n.setState(ch, process.Stopped)
 	})
 }
 
@@ -247,6 +260,7 @@ func (n *Node) setState(ch *child, s process.State) {
 		ch.info.Start = now
 		ch.info.StartMono = mono
 		ch.info.Expected = true
+		ch.info.Replica.UnhealthyStop = ""
 		ch.info.PID = 100 + ch.gen
 		if ch.info.WaitsForOthers {
 			ch.info.PID = 0

@@ -147,6 +147,7 @@ func (n *Node) addReplica(o cluster.Order) error {
 	ch.isSpare = o.Assignment.IsSpare
 	ch.info.Replica.IsExclusive = s.IsExclusive && !s.IsJob // The leases of jobs are not simulated.
 	ch.info.Replica.Version = s.Version
+	ch.info.Replica.UnhealthyStopDelay = p.UnhealthyAfter
 	if s.Port != 0 || s.HasAutoPort {
 		ch.info.Replica.Port = cmp.Or(o.Assignment.Port, s.Port+p.Index)
 	}

@@ -58,3 +58,32 @@ func TestReasonNamesRetries(t *testing.T) {
 		t.Errorf("the reason of the %s replica does not name the retries: %s", r.Info.State, r.Reason)
 	}
 }
+
+func TestUnhealthyReplicaTriesEachNodeOnce(t *testing.T) {
+	// The slow check needs longer to fail than a replica needs to count as stable.
+	for name, checkTime := range map[string]time.Duration{"quick check": 5 * time.Second, "slow check": 15 * time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			l := newReplicaLab(t)
+			behavior := Program{StartSecs: 1, UnhealthyAfter: checkTime}
+			p := l.addProgram("mail:send", process.ReplicaOptions{Count: 1}, behavior, l.w.nodes)
+			var tried []string
+			l.w.onSpawn = func(n *Node, _ *child) { tried = append(tried, n.label) }
+			wantRound := func(want ...string) {
+				t.Helper()
+				l.w.Run(time.Minute + 5*checkTime)
+				r := l.view(p).Replicas[0]
+				isNamed := r.Progress == cluster.ReplicaStuck && strings.Contains(r.Reason, "alive_action")
+				if !slices.Equal(tried, want) || !isNamed {
+					t.Fatalf("the replica was tried on %v, want %v; its reason is %q", tried, want, r.Reason)
+				}
+				tried = nil
+			}
+			l.bootAll()
+			wantRound("n1", "n2", "n3")
+			l.wantSuccess(cluster.StartProcesses{Namespec: "mail:send", Wait: true})
+			wantRound("n3", "n1", "n2")
+			l.wantSuccess(cluster.ControlReplicas{Verb: cluster.VerbRestart, Names: []process.Namespec{p.name}, Wait: true})
+			wantRound("n2", "n1", "n3")
+		})
+	}
+}

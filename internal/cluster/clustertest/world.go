@@ -30,6 +30,8 @@ type Program struct {
 	FailStart bool `json:"fail_start,omitzero"`
 	// RetriesFatal makes the node start a FATAL replica again, as in an app.
 	RetriesFatal bool `json:"retries_fatal,omitzero"`
+	// UnhealthyAfter, unless it is 0, is how long a replica runs until alive_action=stop stops it.
+	UnhealthyAfter time.Duration `json:"unhealthy_after,omitzero"`
 	// StopDuration is how long the process takes to exit after the stop signal.
 	StopDuration time.Duration `json:"stop_duration,omitzero"`
 

@@ -12,7 +12,8 @@ type Pace struct {
 	OverlapsSoaks bool `json:"overlaps_soaks,omitempty"`
 	// Width is the number of nodes that may have their turn together after the canary, and in a rollback.
 	Width int `json:"width,omitempty"`
-	// EarlyNodes is the number of leading entries of Nodes that switch at once, to replace the replicas that are down.
+	// EarlyNodes is the number of leading entries of Nodes that switch at once, to replace the replicas that are down
+	// or to begin a Prelude.
 	EarlyNodes int `json:"early_nodes,omitempty"`
 	// ReturnsEarly is true if the nodes with replicas that are down also roll back at once.
 	ReturnsEarly bool `json:"returns_early,omitempty"`

@@ -19,7 +19,7 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 	for _, change := range r.Replicas {
 		switch {
 		case r.Phase == Changing && r.Stage == InTurn:
-			plan := change.PlanTurns(r.Nodes[:r.StartedNodes])
+			plan := change.PlanTurns(r.nodesWithNewReplicas())
 			plan.Sick = r.Sick
 			if !r.wantsSpare(&change) {
 				plan.Spare = nil

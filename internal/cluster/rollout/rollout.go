@@ -220,6 +220,8 @@ type Request struct {
 	// HasScope is false if an older daemon planned or led the roll-out. Such a daemon drops Scope, Tolerated
 	// and Autostart, so the Master does not know which managed processes to start.
 	HasScope bool `json:"has_scope,omitempty"`
+	// Prelude is zero unless a set adds a required step before a process that it restarts.
+	Prelude Prelude `json:"prelude,omitzero"`
 
 	// Replicas describes the replicated programs that the version affects.
 	Replicas []cluster.ReplicaChange `json:"replicas,omitempty"`

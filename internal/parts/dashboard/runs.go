@@ -29,7 +29,7 @@ type Run struct {
 	Node   string  `json:"node"`
 	Began  float64 `json:"began"`
 	Ended  float64 `json:"ended"`  // 0 while running, or if the exit was not recorded
-	Result string  `json:"result"` // waiting, running, succeeded, failed, skipped, missed, stopped or unknown
+	Result string  `json:"result"` // waiting, running, succeeded, failed, skipped, delayed, missed, stopped or unknown
 	How    string  `json:"how"`    // for example "exit status 3"
 	By     string  `json:"by"`     // "its schedule", a user, or empty if the daemon started it for another reason
 	Line   string  `json:"line"`   // the last line of output
@@ -161,6 +161,7 @@ func runsOf(list []records.Record) []Run {
 var absentResults = map[records.Event]process.Result{
 	records.EventSkippedRun: process.RunSkipped,
 	records.EventMissedRun:  process.RunMissed,
+	records.EventDelayedRun: process.RunDelayed,
 	records.EventLostRun:    process.RunFailed,
 }
 

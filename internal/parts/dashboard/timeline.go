@@ -221,7 +221,8 @@ func userOf(r *records.Record) string {
 func recordLevel(r *records.Record) string {
 	switch {
 	case r.State == "FATAL", r.State == "UNKNOWN", r.Event == records.EventUnexpectedExit,
-		r.Event == records.EventNodeLost, r.Event == records.EventMissedRun, r.Event == records.EventLostRun:
+		r.Event == records.EventNodeLost, r.Event == records.EventMissedRun, r.Event == records.EventLostRun,
+		r.Event == records.EventDelayedRun:
 		return "bad"
 	case r.State == "BACKOFF", r.Kind == records.Refused, r.Result != "" && r.Result != "ok",
 		r.Event == records.EventUnhealthy, r.Span != nil && r.Span.HasFailed:

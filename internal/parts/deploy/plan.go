@@ -205,6 +205,7 @@ func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found 
 	}
 	if found.Errors == nil {
 		found.Rules = changedRules(c.node, next, cfg)
+		found.Sequence = listSequenceChanges(c.node.Rules.Set(), next, cfg, found.Steps)
 		found.Autostarted = findAutostarted(set, cfg, next)
 		found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), next)
 	}

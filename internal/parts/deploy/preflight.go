@@ -67,6 +67,8 @@ type preflightResult struct {
 	Autostarted []autostartedProgram `json:"autostarted,omitempty"`
 	// WillSoak is true if a set makes the node start a process, so that its turn lasts for the soak time.
 	WillSoak bool `json:"will_soak,omitempty"`
+	// Sequence lists what a set changes in the start sequences.
+	Sequence []sequenceChange `json:"sequence,omitempty"`
 
 	// Migrates reports whether the node has a prepare_once command. It is nil for a set, and in responses from
 	// older daemons.
@@ -231,6 +233,7 @@ func (d *driver) preflightCluster(
 	d.draftReplicas(t, c.master, hasMaster && !master.KnowsReplicas)
 	t.planPace(d.deps.Scheduler.View(), c, o)
 	d.draftSpares(t)
+	t.planPrelude(d.view())
 	last := rolloutFor(c.rollouts, q.Subject)
 	t.warnAboutUnseenData(d.deps.Scheduler.View(), last, slices.Collect(maps.Keys(missing)))
 	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == "" && d.startsOnlyReplicas(t)

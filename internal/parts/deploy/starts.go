@@ -148,15 +148,25 @@ func namesToRestore(v *cluster.View, scope, tolerated nameSet) []string {
 	return names
 }
 
-// askMasterToStart asks the Master to start managed processes. If the Master runs an older daemon, this node
-// carries out the request itself, as it does for users' requests. A failure is only logged, because the
-// roll-out's Starting phase reports the missing processes.
+// askMasterToStart asks the Master to start managed processes that this node has changed. A failure is only logged,
+// because the roll-out's Starting phase reports the missing processes.
 func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
-	master := d.members(d.view()).master
-	if master == "" || len(q.Scope) == 0 {
+	if len(q.Scope) == 0 {
 		return
 	}
 	q.Changed = []string{d.deps.NodeName}
+	if _, err := d.requestStarts(ctx, q); err != nil && ctx.Err() == nil {
+		d.deps.Log.Warn("the Master did not start "+listNames(q.Scope), "error", err)
+	}
+}
+
+// requestStarts sends a start request to the Master, and waits for the result. If the Master runs an older daemon, this
+// node carries out the request itself, as it does for users' requests.
+func (d *driver) requestStarts(ctx context.Context, q startRequest) (startResponse, error) {
+	master := d.members(d.view()).master
+	if master == "" {
+		return startResponse{}, errors.New("the cluster has no Master")
+	}
 	response, err := callNode(ctx, d.peerClient, master, startPath, d.handleStart, q)
 	if errors.Is(err, errPeerTooOld) {
 		response = d.handleStart(ctx, q)
@@ -165,9 +175,7 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 	if err == nil && response.Error != "" {
 		err = errors.New(response.Error)
 	}
-	if err != nil && ctx.Err() == nil {
-		d.deps.Log.Warn("the Master did not start "+listNames(q.Scope), "error", err)
-	}
+	return response, err
 }
 
 // handleStart passes a start request to the cluster core of this node, and waits for the result.

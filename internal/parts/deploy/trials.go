@@ -142,6 +142,9 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	trial := d.newTrial(ctx, t.Rollout.Subject, r.IsFinal, mustRun)
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
 	d.keepServingUntilTurn(t, trial)
+	if !r.Prelude.IsZero() {
+		trial.BeforeUpdate(func() { trial.Reject(d.runPrelude(ctx, r, trial)) })
+	}
 	if !r.ReusesVersion && !r.IsFinal && t.Version.Number > 0 {
 		d.beginLinkTrial(r.Subject, k.guardLinks(t), trial.Trial)
 	} else {
@@ -198,19 +201,24 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 }
 
-// restartFailed starts the FATAL programs of a set again whose sections have not changed. A release has restarted
-// all of its programs already.
+// restartFailed starts the FATAL programs of a set again whose sections have not changed, and the replicas that
+// alive_action=stop has stopped. A release has restarted all of its programs already.
 func (d *driver) restartFailed(k subjectKind, subject rollout.Subject, trial *openTrial) {
 	if subject.Kind() != rollout.Set {
 		return
 	}
 	affects := k.affects(subject.Name())
 	result := trial.Result()
-	isFatal := d.processSet(func(info *process.Info) bool { return info.State == process.Fatal })
-	for _, ns := range slices.Concat(result.Restarted, result.Started) {
-		delete(isFatal, ns)
+	hasFailed := d.processSet(func(info *process.Info) bool { return info.State == process.Fatal })
+	for _, p := range d.deps.Supervisor.Processes() {
+		if p.Spec.Replica != nil && p.Info.IsStoppedAsUnhealthy(p.Spec) {
+			hasFailed[p.Info.Namespec()] = true
+		}
 	}
-	trial.Retry(func(spec *process.Spec) bool { return isFatal[spec.Namespec()] && affects(spec) })
+	for _, ns := range slices.Concat(result.Restarted, result.Started) {
+		delete(hasFailed, ns)
+	}
+	trial.Retry(func(spec *process.Spec) bool { return hasFailed[spec.Namespec()] && affects(spec) })
 }
 
 // includeStarted makes a trial watch the affected processes that the Master has started on this node since the trial

@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// runRecord returns the history record for a parallel, skipped or missed run of a job. The record of a parallel run has
-// the run's state.
+// runRecord returns the history record for a parallel, skipped, delayed or missed run of a job. The record of a parallel
+// run has the run's state.
 func runRecord(c *process.RunChanged) history.Record {
 	name, run := c.Info.Namespec().String(), &c.Run
 	r := history.Record{Kind: history.Process, Name: name, Job: true}
@@ -18,9 +18,13 @@ func runRecord(c *process.RunChanged) history.Record {
 		return r
 	}
 	if o := c.Omitted; o.Count > 0 {
-		r.Event = history.EventSkippedRun
-		if o.Result == process.RunMissed {
+		switch o.Result {
+		case process.RunMissed:
 			r.Event = history.EventMissedRun
+		case process.RunDelayed:
+			r.Event = history.EventDelayedRun
+		default:
+			r.Event = history.EventSkippedRun
 		}
 		r.Text = o.Describe(name)
 		r.Outcome = o.Reason

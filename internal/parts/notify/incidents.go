@@ -253,11 +253,13 @@ func (in *incidents) due(now time.Time) []notice {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	due := slices.DeleteFunc(in.notices(), func(n notice) bool { return !n.isConfirmed || n.due.After(now) })
-	hasStage := map[string]bool{}
+	stages := map[string][]string{}
 	for _, n := range due {
-		hasStage[n.key] = hasStage[n.key] || n.stage != ""
+		if n.stage != "" {
+			stages[n.key] = append(stages[n.key], n.stage)
+		}
 	}
-	due = slices.DeleteFunc(due, func(n notice) bool { return n.stage == "" && hasStage[n.key] })
+	due = slices.DeleteFunc(due, func(n notice) bool { return n.isImpliedBy(stages[n.key]) })
 	// An alarm can arrive before the list knows the stage of its incident. The message still needs that record.
 	for i, n := range due {
 		if replaced := in.openings[stageID{key: n.key}]; replaced != nil {

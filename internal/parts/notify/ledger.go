@@ -36,7 +36,7 @@ type entry struct {
 // covers reports whether the receiver already knows what a sighting shows.
 func (l ledger) covers(s *sighting) bool {
 	e := l[s.key]
-	return e.IsOpen && (s.stage == "" || slices.Contains(e.Stages, s.stage))
+	return e.IsOpen && (s.stage == "" || slices.Contains(e.Stages, s.stage) || s.isImpliedBy(e.Stages))
 }
 
 // set replaces an entry, so that it wins against all copies of the previous one.

@@ -23,6 +23,18 @@ type stageID struct {
 	stage string
 }
 
+// These are stages of a program's incident.
+const (
+	stageFailing = "failing"
+	stageFatal   = "fatal"
+)
+
+// isImpliedBy reports whether a message about one of the stages leaves nothing to say about this stage. In particular,
+// the failures that have made a program FATAL are no news of their own.
+func (id stageID) isImpliedBy(stages []string) bool {
+	return id.stage == "" && len(stages) > 0 || id.stage == stageFailing && slices.Contains(stages, stageFatal)
+}
+
 // A sighting is a sign of an incident: a problem of the list, an alarm in the history of this node, or both. An alarm
 // alone shows a failure that was over before the list was collected.
 type sighting struct {
@@ -198,9 +210,9 @@ func (s *situation) assignToProgram(one *sighting) {
 	case p.Check.Traits().MayBeBlameless && !p.HasFailures:
 		one.stage = ""
 	case p.Check == doctor.Fatal && !isReplicated: // The daemon has given up.
-		one.stage = "fatal"
+		one.stage = stageFatal
 	default:
-		one.stage = "failing"
+		one.stage = stageFailing
 	}
 	if p.Check == doctor.Unhealthy && !p.Urgent && isReplicated && isOnlyAtGate(program) {
 		one.delay = problemDelay

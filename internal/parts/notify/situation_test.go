@@ -40,6 +40,20 @@ func TestFailureOfInterruptedJobIsSent(t *testing.T) {
 	}
 }
 
+func TestFatalCoversTheFailuresBeforeIt(t *testing.T) {
+	flapping := sighting{stageID: stageID{key: "program/web", stage: stageFailing}}
+	gaveUp := sighting{stageID: stageID{key: "program/web", stage: stageFatal}}
+	in, now := newIncidents("n1", nil), time.Now()
+	in.noteOpening(flapping, now)
+	in.noteOpening(gaveUp, now)
+	if due := in.due(now); len(due) != 1 || due[0].stage != stageFatal {
+		t.Errorf("got %+v, want only the notice about FATAL", due)
+	}
+	if sent := (ledger{gaveUp.key: {IsOpen: true, Stages: []string{stageFatal}}}); !sent.covers(&flapping) {
+		t.Error("another node would still send the alarm about flapping")
+	}
+}
+
 func TestRemovalOfFailingJobIsNoNewIncident(t *testing.T) {
 	onStage(t, func(s *stage) {
 		failed := withEvidence(failure(doctor.Exited, "shop:web_0", "n2"), "table missing")

@@ -11,6 +11,7 @@ const stateStyles = {
   LOST: ['cross', 'bad'],
   DRAINING: ['half', 'warn'], DRAINED: ['square', 'warn'], succeeded: ['check', 'good'], stopped: ['square', 'idle'],
   unknown: ['what', 'idle'], skipped: ['square', 'idle'], missed: ['alert', 'bad'],
+  delayed: ['alert', 'warn'],
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],

@@ -1,0 +1,66 @@
+package supervisor
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// BeforeUpdate makes Readers.Update call f before it touches any process. f may call the other methods of the trial.
+func (t *Trial) BeforeUpdate(f func()) { t.beforeUpdate = f }
+
+// UpdateAhead is like Update, but adds or replaces only the wanted processes, and never a replica. A group that is not
+// active yet is added as a whole, and so are the new groups that a wanted process depends on.
+func (t *Trial) UpdateAhead(wanted func(process.Namespec) bool) {
+	loaded, active := t.s.Loaded(), t.s.current.Load()
+	var ahead []*process.Spec
+	for _, g := range loaded.Groups {
+		for _, spec := range withoutReplicas(g.Specs) {
+			if wanted(spec.Namespec()) {
+				ahead = append(ahead, spec)
+			}
+		}
+	}
+	partial := &config.Config{}
+	for _, g := range loaded.Groups {
+		own := slices.DeleteFunc(slices.Clone(ahead), func(spec *process.Spec) bool { return spec.Group != g.Name })
+		switch now := active.named(g.Name); {
+		case now != nil && len(own) > 0:
+			partial.Groups = append(partial.Groups, withSpecs(now.config, own))
+		case now == nil && (len(own) > 0 || isNeededBy(g, ahead)):
+			partial.Groups = append(partial.Groups, g)
+		}
+	}
+	spares := t.spares
+	t.spares = nil // The spares belong to the update of the replicas.
+	defer func() { t.spares = spares }()
+	t.updateTo(newLoadedConfig(partial), func(name string) bool {
+		return slices.ContainsFunc(partial.Groups, func(g config.Group) bool { return g.Name == name })
+	})
+}
+
+// withSpecs returns a copy of a group to which specs are added. They replace the processes of the same names.
+func withSpecs(g config.Group, specs []*process.Spec) config.Group {
+	g.Specs = slices.Clone(g.Specs)
+	for _, spec := range specs {
+		if i := slices.IndexFunc(g.Specs, func(old *process.Spec) bool { return old.Name == spec.Name }); i >= 0 {
+			g.Specs[i] = spec
+		} else {
+			g.Specs = append(g.Specs, spec)
+		}
+	}
+	return g
+}
+
+// isNeededBy reports whether one of the users depends on a process of the group.
+func isNeededBy(g config.Group, users []*process.Spec) bool {
+	for _, user := range users {
+		for _, need := range user.Dependencies {
+			if slices.ContainsFunc(g.Specs, func(spec *process.Spec) bool { return meetsDependency(spec, need) }) {
+				return true
+			}
+		}
+	}
+	return false
+}
