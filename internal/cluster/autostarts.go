@@ -54,8 +54,12 @@ func (c *Core) issueSequence(app *application) {
 	if c.hasJob(app) || c.hasJobOnPeer(app) {
 		procs = lost
 	}
+	if c.isStoppedAsWhole(app) {
+		// A Sequence ticket would run a finished program again if no node remembers its run.
+		procs = matching(procs, func(p *proc) bool { return p.isStep() || c.intentOf(p) != IntentFinished })
+	}
 	for _, p := range procs {
-		t := newAutomaticTicket(p, plan.Sequence)
+		t := c.newAutomaticTicket(p, plan.Sequence)
 		t.IsRepair = len(lost) > 0
 		c.issue(t)
 		p.downtime.clearDue()
@@ -71,11 +75,11 @@ func (c *Core) listSequence(app *application) []*proc {
 	return procs
 }
 
-func (c *Core) issueAutomatic(p *proc, kind plan.Kind) { c.issue(newAutomaticTicket(p, kind)) }
+func (c *Core) issueAutomatic(p *proc, kind plan.Kind) { c.issue(c.newAutomaticTicket(p, kind)) }
 
-func newAutomaticTicket(p *proc, kind plan.Kind) *ticket {
+func (c *Core) newAutomaticTicket(p *proc, kind plan.Kind) *ticket {
 	t := newTicket(p, kind, Cause{Kind: BySequence})
-	t.args = cmp.Or(p.downtime.Args, p.args)
+	t.args = cmp.Or(p.downtime.Args, p.args, c.records.byName[p.ns].Args)
 	return t
 }
 
@@ -92,6 +96,8 @@ func (c *Core) issueDueTickets() {
 		kind := plan.Returned
 		if slices.ContainsFunc(due, func(p *proc) bool { return p.downtime.IsCreated }) {
 			kind = plan.Created
+		} else if len(due) > 0 && c.awaitsRestore(app.services()...) {
+			kind = plan.Restored
 		}
 		firstRequired := plan.LastPosition
 		for _, p := range due {
@@ -100,7 +106,11 @@ func (c *Core) issueDueTickets() {
 				continue
 			}
 			p.downtime.clearDue()
-			c.issueAutomatic(p, kind)
+			if kind == plan.Returned && p.runsOnce() && c.awaitsRestore(p) {
+				c.issueAutomatic(p, plan.Restored) // The rest of the application may have started before this node was back.
+			} else {
+				c.issueAutomatic(p, kind)
+			}
 			if p.holdsUpSequence() && c.isDesired(p) {
 				firstRequired = min(firstRequired, plan.Position(p.rules.StartSequence))
 			}

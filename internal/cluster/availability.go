@@ -21,6 +21,7 @@ func (c *Core) setLocalAvailability(s Availability) {
 	case !s.IsMember():
 		c.leaveCluster()
 		c.dropRecords()
+		c.records.needsSave = true
 		c.setStandaloneAutorestart(true)
 	case !before.IsMember():
 		// The Modes have changed without being published, so the next change needs a new base.

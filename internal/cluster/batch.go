@@ -141,6 +141,7 @@ func (c *Core) reconcile() {
 	c.storeFrozen()
 	c.shareModes()
 	c.shareRecords()
+	c.saveRecords()
 	c.recordModes()
 	c.replyToFinished()
 	c.replyToMissingRequests()

@@ -61,6 +61,14 @@ type Config struct {
 	Processes      []ProcessInfo
 	// Frozen holds the records from the last SaveFrozen effect of the previous run.
 	Frozen []Frozen
+	// RestoresState is the option restore_state. Without it, the Core emits no SaveRecords and ignores the next two
+	// fields.
+	RestoresState bool
+	// Records comes from the last SaveRecords effect of the previous run.
+	Records StoredRecords
+	// LocalStarts holds the extra arguments of the processes whose start the process manager has recorded. Releases
+	// up to 0.5 did so for managed processes too.
+	LocalStarts map[process.Namespec]string
 	// Programs lists the replicated programs of the local node.
 	Programs []process.ReplicatedProgram
 	// Settings is the file from the last SaveSettings effect of the previous run.
@@ -226,6 +234,7 @@ func New(now time.Time, cfg Config) *Core {
 	for i := range cfg.Processes {
 		c.storeProcess(c.self, &cfg.Processes[i])
 	}
+	c.loadRecords()
 	c.sharedModes = *m
 	c.recordedMaster = m.Master
 	c.recordedState = m.State

@@ -54,6 +54,12 @@ func (c *Core) isStarted(app *application) bool {
 	return intent == IntentRun || intent == "" && app.rules.StartSequence > 0
 }
 
+// isStoppedAsWhole reports whether users have stopped everything of an application that should otherwise run.
+func (c *Core) isStoppedAsWhole(app *application) bool {
+	wantsRun := func(p *proc) bool { return c.intentOf(p).wantsRun() }
+	return slices.ContainsFunc(app.procs, c.isStoppedByUser) && !slices.ContainsFunc(app.procs, wantsRun)
+}
+
 func (p *proc) isJob() bool {
 	for _, info := range p.infos {
 		if info.Job {
@@ -97,7 +103,9 @@ func (c *Core) recordProcessRequest(procs []*proc, intent Intent, cause Cause) {
 	}
 	for _, p := range procs {
 		if p.isManaged() && !p.isJob() {
-			c.writeRecord(p.ns, intent)
+			r := c.newRecord(p.ns, intent)
+			r.WasDone = intent == IntentStop && c.isDone(p)
+			c.publishRecord(r)
 		}
 	}
 }
@@ -145,6 +153,9 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 		if !before.State.IsRunning() && (isOutdated || isUserStart) {
 			c.writeRecord(p.ns, IntentRun)
 		}
+		if !before.State.IsRunning() {
+			c.recordRunDetails(p, info)
+		}
 		if !before.State.IsRunning() && isUserStart {
 			c.endGroupStop(p.app.name)
 		}
@@ -158,6 +169,15 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 		if intent.wantsRun() {
 			c.writeRecord(p.ns, IntentFinished)
 		}
+	}
+}
+
+// recordRunDetails amends the record of a process that has just started, if that record describes an earlier run.
+func (c *Core) recordRunDetails(p *proc, info *ProcessInfo) {
+	if own := c.records.byName[p.ns]; c.intentOf(p) == IntentRun && (own.WasDone || own.Args != info.ExtraArgs) {
+		r := c.newAmendment(p, IntentRun)
+		r.Args = info.ExtraArgs
+		c.publishRecord(r)
 	}
 }
 
@@ -207,6 +227,7 @@ func (c *Core) deriveRecords(n *node) {
 // reviewRecords sets the desired state to IntentRun for local processes that keep running although their
 // records say otherwise. That happens if a stop was interrupted, or applied to a copy on the other side of a
 // network partition. Without the correction, the loss of such a process would be neither repaired nor reported.
+// If the stop is older than the run, it is carried out instead; see hasMissedStop.
 func (c *Core) reviewRecords() {
 	if at := c.records.reviewAt; at.IsZero() || c.now.Before(at) || !c.state().isOperating() || c.isClusterBusy() {
 		return
@@ -217,7 +238,12 @@ func (c *Core) reviewRecords() {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
 			info := p.infos[c.self]
-			if p.isManaged() && info != nil && info.State.IsRunning() && !p.isJob() && c.intentOf(p) != IntentRun {
+			switch {
+			case !p.isManaged() || info == nil || !info.State.IsRunning() || p.isJob():
+			case c.hasMissedStop(p, info):
+				c.log(Warn, "process %s: stopping it, because it was started by a node that had missed a user's stop", p.ns)
+				c.stopProcess(p, []*node{c.self}, false, Cause{Kind: ByRequest})
+			case c.intentOf(p) != IntentRun:
 				c.amendRecord(p, IntentRun)
 			}
 		}

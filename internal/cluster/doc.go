@@ -47,7 +47,8 @@
 // stops. takeover.go continues the sequences of a lost node. predict*.go play a request on a copy of the Core.
 //
 // Desired state. records.go replicates what users have requested, and desired.go derives which processes should run.
-// done.go and downtime.go remember the past of a process, and missing.go explains why it does not run.
+// done.go and downtime.go remember the past of a process, and missing.go explains why it does not run. recordstore.go
+// carries the records through a restart of all nodes.
 //
 // Failures and partitions. failure.go applies the strategies for lost processes and for the conflicts that
 // conflicts.go finds. freeze*.go and quorum.go implement the two partition policies.

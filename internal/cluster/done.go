@@ -20,9 +20,11 @@ func (c *Core) isDone(p *proc) bool {
 	if !p.rules.WaitExit {
 		return false
 	}
-	// A process loses its Done record if an update removes it from all nodes at once, but keeps its desired state.
-	wasReplaced := p.rules.StartSequence > 0 && c.records.byName[p.ns].Intent == IntentFinished && p.neverStarted()
-	return wasReplaced || slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
+	// A process loses its Done record if an update removes it from all nodes at once, or if all nodes restart. Its
+	// desired state may outlast both.
+	own := c.records.byName[p.ns]
+	wasForgotten := p.rules.StartSequence > 0 && (own.Intent == IntentFinished || own.WasDone) && p.neverStarted()
+	return wasForgotten || slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
 }
 
 // updateDone updates the Done record of a process from its latest status, unless the record is at least as

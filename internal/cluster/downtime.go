@@ -108,6 +108,10 @@ func (c *Core) hasIdledBeside(p *proc, n *node) bool {
 	if !c.self.modes.HasOperated || !p.isManaged() || p.state != process.Stopped || p.downtime.IsRunForgotten {
 		return false
 	}
+	if c.cfg.RestoresState && p.app.rules.StartSequence <= 0 && p.neverStarted() {
+		// A node that has booted alone takes every step for a pinned one, and may thus have refused a restored start.
+		return false
+	}
 	d := c.describeProcess(p)
 	isIdle := (d.Phase == plan.PhaseUnstarted || d.Phase == plan.PhaseStopped) && !d.IsGivenUp
 	return isIdle && slices.ContainsFunc(d.Nodes, func(identifier string) bool {

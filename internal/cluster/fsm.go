@@ -55,6 +55,7 @@ func (c *Core) enterState(to State) {
 		if !c.keepsJobsInElection() {
 			c.abortJobs()
 		}
+		c.reopenSequences()
 	case Distribution:
 		if c.isMaster() {
 			c.startNewTerm()
@@ -70,6 +71,7 @@ func (c *Core) enterState(to State) {
 		}
 	case Restarting, ShuttingDown:
 		c.abortJobs()
+		c.saveRecords()
 		c.dropRecords()
 		c.followDeadline = c.now.Add(tickPeriod)
 		if c.isMaster() {

@@ -106,7 +106,7 @@ func (c *Core) resolveTentativeStops(group string, intent Intent) {
 		return
 	}
 	for _, ns := range stopped {
-		c.publishRecord(Record{Name: ns, Intent: intent, Clock: clock + 1})
+		c.publishRecord(Record{Name: ns, Intent: intent, Clock: clock + 1, Args: c.records.byName[ns].Args})
 	}
 	c.shareRecords()
 }

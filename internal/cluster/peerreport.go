@@ -88,7 +88,7 @@ func (c *Core) handlePeerReport(r *Report) {
 		c.setInstance(n, InstanceChecked)
 	}
 	c.mergeDone()
-	c.mergePeerRecords(n, r.Records)
+	c.mergeReportedRecords(n, r.Records)
 	c.replicas.replaceReplicaReport(n, r.Replicas)
 	c.deriveRecords(n)
 	c.touchNode(n)

@@ -21,6 +21,10 @@ type Record struct {
 	Node string `json:"node"`
 	// IsTentative marks a stop that may be the beginning of an update. See groupupdates.go.
 	IsTentative bool `json:"tentative,omitempty"`
+	// WasDone marks the stop of a wait_exit program that had finished. Such a stop replaces the record IntentFinished.
+	WasDone bool `json:"was_done,omitempty"`
+	// Args holds the extra arguments of the last start of the process.
+	Args string `json:"args,omitempty"`
 }
 
 // Intent is the desired state of a process or an application.
@@ -50,6 +54,8 @@ type recordSet struct {
 	changed  []string  // changed names the applications with new records since shareRecords.
 	deferred []string  // deferred names the applications that may have IntentDeferred records.
 	reviewAt time.Time // reviewAt is when reviewRecords is due, or zero.
+	// needsSave is true if the records have changed since saveRecords.
+	needsSave bool
 }
 
 // sorted returns all records, ordered by name.
@@ -66,15 +72,19 @@ func (c *Core) writeRecord(name process.Namespec, intent Intent) {
 }
 
 func (c *Core) newRecord(name process.Namespec, intent Intent) Record {
-	return Record{Name: name, Intent: intent, Clock: c.cfg.Clock.Next(int64(c.wallNow() * 1e6))}
+	clock := c.cfg.Clock.Next(int64(c.wallNow() * 1e6))
+	return Record{Name: name, Intent: intent, Clock: clock, Args: c.records.byName[name].Args}
 }
 
 // amendRecord publishes a record that is derived from the current records of a process. When records conflict,
 // the higher clock wins. The new record's clock is only one above that of the current records, so that a later
 // user request still wins, even if the local node has not received that request yet.
-func (c *Core) amendRecord(p *proc, intent Intent) {
-	clock := max(c.records.byName[p.ns].Clock, c.records.byName[p.app.placeholder.ns].Clock)
-	c.publishRecord(Record{Name: p.ns, Intent: intent, Clock: clock + 1})
+func (c *Core) amendRecord(p *proc, intent Intent) { c.publishRecord(c.newAmendment(p, intent)) }
+
+func (c *Core) newAmendment(p *proc, intent Intent) Record {
+	own := c.records.byName[p.ns]
+	clock := max(own.Clock, c.records.byName[p.app.placeholder.ns].Clock)
+	return Record{Name: p.ns, Intent: intent, Clock: clock + 1, Args: own.Args}
 }
 
 func (c *Core) publishRecord(r Record) {
@@ -112,6 +122,7 @@ func (c *Core) storeRecord(r Record) bool {
 		s.byName = map[process.Namespec]Record{}
 	}
 	s.byName[r.Name] = r
+	s.needsSave = true
 	c.cfg.Clock.Observe(r.Clock)
 	s.changed = appendNew(s.changed, r.Name.Group)
 	s.reviewAt = c.now.Add(tickPeriod)
@@ -175,8 +186,8 @@ func (c *Core) pruneRecords() {
 	}
 }
 
-// dropRecords forgets all records. The rules alone decide after a restart of the whole cluster, and a node that leaves
-// must not carry its records into another cluster.
+// dropRecords forgets the records in memory. After a restart of the whole cluster, only the rules and the records on
+// disk decide. A node that leaves must not carry its records into another cluster.
 func (c *Core) dropRecords() {
 	c.records = recordSet{}
 	for _, app := range c.apps {

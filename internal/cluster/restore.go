@@ -8,7 +8,7 @@ import (
 )
 
 // Restore returns a Core that continues from a saved state. cfg is the same as for New, except that
-// cfg.Processes and cfg.Programs are ignored.
+// cfg.Processes, cfg.Programs and cfg.Records are ignored.
 func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	// An inconsistent state, such as one with an unknown name, causes a panic that is returned as an error.
 	defer func() {
@@ -25,6 +25,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	s.Prune()
 	cfg.Processes = nil
 	cfg.Programs = nil
+	cfg.Records = StoredRecords{}
 	c = New(now, cfg)
 	c.nodes = nil
 	c.byID = map[string]*node{}

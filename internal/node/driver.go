@@ -43,6 +43,7 @@ func (n *Node) Run(ctx context.Context) {
 		}
 	}
 	defer n.awaitSettings()
+	defer n.awaitRecordWrites()
 	driverCtx, stop := context.WithCancel(context.Background())
 	defer n.closeSenders(true)
 	defer stop()
@@ -198,6 +199,8 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 		if n.cfg.SaveFrozen != nil {
 			n.cfg.SaveFrozen(e.Frozen)
 		}
+	case cluster.SaveRecords:
+		n.records.put(e.Stored, n.cfg.SaveRecords)
 	case cluster.CheckReplica:
 		go n.checkReplica(ctx, e)
 	case cluster.SaveSettings:

@@ -62,6 +62,9 @@ type Config struct {
 	SaveTerm func(term uint64) error
 	// SaveFrozen persists the records that the next run of the daemon receives in Core.Frozen. It may be nil.
 	SaveFrozen func([]cluster.Frozen)
+	// SaveRecords persists what the next run of the daemon receives in Core.Records. It may block. It is needed only
+	// with Core.RestoresState.
+	SaveRecords func(cluster.StoredRecords)
 	// SaveSettings writes the file that the next run of the daemon receives in Core.Settings, and returns an error
 	// unless it is on disk. It may block. If it is nil, every write fails.
 	SaveSettings func(settings.File) error
@@ -96,6 +99,7 @@ type Node struct {
 	view     atomic.Pointer[cluster.View]
 	watchers watchers
 	samples  samples
+	records  recordWriter
 	upgrades upgradegate.Gate
 	// client sends requests to peers over the connections in pool.
 	client *http.Client
@@ -322,6 +326,7 @@ func (n *Node) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	n.inbox.put(cluster.ClientRequest{ID: id, Request: r, By: caller.From(ctx)})
 	select {
 	case a := <-reply:
+		n.AwaitRecords(ctx)
 		return a.Result, a.Err
 	case <-ctx.Done():
 		n.inbox.put(cluster.Cancel{ID: id})

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
-// lastWriteTimeout is how long a driver that ends waits for a write of the settings.
+// lastWriteTimeout is how long the node waits for a write of the settings or of the desired state.
 const lastWriteTimeout = 5 * time.Second
 
 // SetStanding reports the apps of this node; see [cluster.LocalStanding]. A standalone daemon meets no other cluster.

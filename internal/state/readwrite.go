@@ -34,6 +34,21 @@ func (f *Folder) Write(name string, data []byte) error {
 	return f.write(name, data, true)
 }
 
+// Discard removes a state file and its second copy, and logs a failure. If the file does not exist, Discard does not
+// claim the directory.
+func (f *Folder) Discard(name string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.unwritten, name)
+	if _, err := os.Lstat(f.Path(name)); err != nil || f.prepare(false) != nil {
+		return
+	}
+	disk.Remove(f.copyPath(name)) // A copy without its file is never used.
+	if err := errors.Join(disk.Remove(f.Path(name)), disk.SyncDir(f.dir)); err != nil {
+		f.logger.Error("outdated state file cannot be removed; remove it by hand", "file", f.Path(name), "error", err)
+	}
+}
+
 func (f *Folder) read(name string, check func([]byte) error) ([]byte, error) {
 	if data, ok := f.unwritten[name]; ok {
 		return data, check(data)

@@ -48,6 +48,11 @@ type RemoteStates interface {
 	Add(*dependency.Missing, process.Dependency) bool
 	// Managed reports whether only the cluster's Master may start the processes of a group.
 	Managed(group string) bool
+	// DesiredState reports whether the cluster keeps the desired state of a process that is neither a job nor a replica,
+	// and whether a user has stopped that process.
+	DesiredState(process.Namespec) (isKept, isStopped bool)
+	// AwaitDesiredState waits until the cluster's desired state on disk reflects the earlier changes of processes.
+	AwaitDesiredState(context.Context)
 	// Sequence returns the position of a process in the start sequence of its group, or 0 if it has none.
 	Sequence(process.Namespec) int
 	// StoppingGroup announces that a client is about to stop a whole group, which may be the beginning of an update.

@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// DesiredState records the latest requests of users. With restore_state, the daemon applies it at every start.
+// DesiredState records the latest requests of users. With restore_state, the daemon applies it at every start. It
+// leaves out managed processes, whose desired state the cluster keeps.
 type DesiredState struct {
 	Processes map[string]DesiredProcess `json:"processes"` // Processes is keyed by namespec.
 	Numprocs  map[string]Numprocs       `json:"numprocs"`  // Numprocs is keyed by program name.
@@ -79,7 +80,7 @@ func (s *Supervisor) updateDesired(change func(*DesiredState)) {
 }
 
 // ForCluster returns a context that marks requests as coming from the cluster. Such requests are not recorded
-// as desired state, because the cluster decides again after a restart.
+// as desired state, because the cluster keeps its own.
 func ForCluster(ctx context.Context) context.Context {
 	return child.ForCluster(ctx)
 }
@@ -134,13 +135,47 @@ func (s *Supervisor) recordDesiredRun(ctx context.Context, run bool, list ...*pr
 		return
 	}
 	s.jobs.setStopped(!run, list...)
+	hasManaged := false
 	s.updateDesired(func(w *DesiredState) {
 		for _, m := range list {
-			if !m.isRemoved.Load() {
+			switch isKept, _ := s.lookupClusterDesired(m.spec); {
+			case isKept:
+				hasManaged = true
+				delete(w.Processes, m.namespec().String())
+			case !m.isRemoved.Load():
 				w.Processes[m.namespec().String()] = DesiredProcess{Run: run, Args: m.Info().ExtraArgs}
 			}
 		}
 	})
+	if hasManaged {
+		s.deps.Remote.AwaitDesiredState(ctx)
+	}
+}
+
+// lookupClusterDesired is like RemoteStates.DesiredState for any process.
+func (s *Supervisor) lookupClusterDesired(spec *process.Spec) (isKept, isStopped bool) {
+	if s.deps.Remote == nil || isJob(spec) || isReplica(spec) {
+		return false, false
+	}
+	return s.deps.Remote.DesiredState(spec.Namespec())
+}
+
+// RecordedStarts returns the extra arguments of the processes whose start is recorded for restore_state. The cluster
+// takes over the starts from before it kept the desired state of a process.
+func (s *Supervisor) RecordedStarts() map[process.Namespec]string {
+	w := s.desired
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	starts := map[process.Namespec]string{}
+	for name, desired := range w.current.Processes {
+		if desired.Run {
+			starts[process.ParseNamespec(name)] = desired.Args
+		}
+	}
+	return starts
 }
 
 // recordDesiredNumprocs records the requested number of processes of a program. before is the configuration
@@ -209,7 +244,8 @@ func (s *Supervisor) forgetRemoved() {
 	})
 }
 
-// lookupDesired returns the desired state of a process, and whether any is recorded.
+// lookupDesired returns the desired state of a process, and whether any is recorded. For a managed process it returns
+// only a stop, which overrides autostart, because the Master restores the starts.
 func (s *Supervisor) lookupDesired(spec *process.Spec) (DesiredProcess, bool) {
 	w := s.desired
 	if w == nil || isReplica(spec) {
@@ -218,6 +254,9 @@ func (s *Supervisor) lookupDesired(spec *process.Spec) (DesiredProcess, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	desired, isRecorded := w.current.Processes[spec.Namespec().String()]
+	if isKept, isStopped := s.lookupClusterDesired(spec); isKept {
+		return DesiredProcess{}, isStopped || isRecorded && !desired.Run
+	}
 	return desired, isRecorded
 }
 

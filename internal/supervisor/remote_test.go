@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,6 +21,9 @@ func (e *elsewhere) Managed(string) bool           { return false }
 func (e *elsewhere) Sequence(process.Namespec) int { return 0 }
 func (e *elsewhere) StoppingGroup(string)          {}
 func (e *elsewhere) UpdatingGroup(string) func()   { return func() {} }
+
+func (e *elsewhere) DesiredState(process.Namespec) (isKept, isStopped bool) { return false, false }
+func (e *elsewhere) AwaitDesiredState(context.Context)                      {}
 
 func (e *elsewhere) Status(process.Namespec) (dependency.Status, bool) {
 	return dependency.Status{}, false

@@ -16,8 +16,8 @@
 //   - scenario.go defines [Sim], the general random scenario. random.go, conflicts.go, shutdown.go, recovery.go and
 //     lostevents.go contribute programs, faults and checks to it. actions.go plays its events, and stored.go has the
 //     form in which testdata/stories keeps it.
-//   - dependencies.go, desired.go, freeze.go, misconfigured.go, neighbors.go, orders.go, ordinary.go and reboots.go
-//     each define a specialized scenario.
+//   - dependencies.go, desired.go, freeze.go, misconfigured.go, neighbors.go, orders.go, ordinary.go, powercuts.go and
+//     reboots.go each define a specialized scenario.
 //   - rollouts.go and the other rollout*.go files test roll-outs together with the cluster core.
 //   - replicas.go and the other replica*.go files test replicas and their durable settings.
 //   - apps.go and the other app*.go files test the roll-outs of apps together with their replicas.

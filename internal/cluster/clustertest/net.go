@@ -265,6 +265,8 @@ func (n *Node) applyEffect(e cluster.Effect) {
 	case cluster.SaveFrozen:
 		n.cfg.Frozen = e.Frozen
 		n.savedFrozen = e.Frozen
+	case cluster.SaveRecords:
+		n.savedRecords = e.Stored
 	case cluster.CheckReplica:
 		n.checkReplica(e)
 	case cluster.SaveSettings:

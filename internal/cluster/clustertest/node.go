@@ -28,11 +28,12 @@ type Node struct {
 	cfg   cluster.Config
 	run   int
 	epoch string
-	// term, savedFrozen, sections and disk model the node's files, so they survive a restart.
-	term        uint64
-	savedFrozen []cluster.Frozen
-	sections    []*section
-	disk        disk
+	// term, savedFrozen, savedRecords, sections and disk model the node's files, so they survive a restart.
+	term         uint64
+	savedFrozen  []cluster.Frozen
+	savedRecords cluster.StoredRecords
+	sections     []*section
+	disk         disk
 	// terms counts the election terms that the node has written to disk since termsFrom.
 	terms     int
 	termsFrom time.Duration
@@ -141,6 +142,7 @@ func (n *Node) Start() {
 	cfg.Epoch = n.epoch
 	cfg.Term = n.term
 	cfg.Frozen = n.savedFrozen
+	cfg.Records = n.savedRecords
 	cfg.Settings = n.disk.file
 	cfg.Programs = n.readSections()
 	cfg.Instances = nil
@@ -250,6 +252,7 @@ func (n *Node) LoseDisk() {
 		n.w.logf(n, "loses its disk")
 		n.term = 0
 		n.savedFrozen = nil
+		n.savedRecords = cluster.StoredRecords{}
 	}
 }
 

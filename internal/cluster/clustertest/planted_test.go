@@ -96,7 +96,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node that was restarted does not learn the desired state",
-			File:  "internal/cluster/peerreport.go", Fix: "c.mergePeerRecords(n, r.Records)", Without: "",
+			File:  "internal/cluster/peerreport.go", Fix: "c.mergeReportedRecords(n, r.Records)", Without: "",
 			Test: "TestSimulationDesired", Violation: "the records differ|no user wants it to run",
 		},
 		{
@@ -162,6 +162,21 @@ func TestPlanted(t *testing.T) {
 			Fault: "an update makes a node forget that a step has succeeded",
 			File:  "internal/cluster/core.go", Fix: "c.trackLocalStep(ns, nil)", Without: "_ = ns",
 			Test: "TestSimulationReboots", Violation: "although it still counts",
+		},
+		{
+			Fault: "a cold start ignores the stored records",
+			File:  "internal/cluster/recordstore.go", Fix: "c.mergeRecords(stored.Records)", Without: "",
+			Test: "TestSimulationPowerCuts", Violation: "should run once|the user has stopped it",
+		},
+		{
+			Fault: "a cold start skips the steps that had finished",
+			File:  "internal/cluster/fsm.go", Fix: "c.reopenSequences()", Without: "",
+			Test: "TestSimulationPowerCuts", Violation: "has run host:tune 0 times",
+		},
+		{
+			Fault: "a node that has missed a stop overrules it",
+			File:  "internal/cluster/desired.go", Fix: "case c.hasMissedStop(p, info):", Without: "case false:",
+			Test: "TestSimulationPowerCuts", Violation: "the user has stopped it",
 		},
 		{
 			Fault: "the return of a node starts nothing",

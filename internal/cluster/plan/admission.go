@@ -81,7 +81,7 @@ func (s *scope) findWhyNotMissing(e *entry) Reason {
 		return StillStopping
 	case e.IsDisabled:
 		return Disabled
-	case e.IsManualTask:
+	case e.IsManualTask && e.ticket.Kind != Restored:
 		return Untriggered
 	case e.IsFrozen:
 		return Frozen

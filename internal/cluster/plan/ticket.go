@@ -48,6 +48,7 @@ type Kind int
 // The kinds of tickets that the cluster issues by itself.
 const (
 	Returned Kind = 10 // A node that may run the process accepts processes again.
+	Restored Kind = 15 // Like Returned, but all nodes have restarted since the last run.
 	Created  Kind = 20 // An update has created or replaced the process.
 	Sequence Kind = 30 // After an election, the application has never run or has a failure.
 	Rebuild  Kind = 40 // A failover has found the whole application down.
@@ -117,6 +118,7 @@ type traits struct {
 
 var kinds = map[Kind]traits{
 	Returned: {lane: coldLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing, restores: true},
+	Restored: {lane: coldLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing, restores: true},
 	Created:  {lane: updateLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing},
 	Sequence: {lane: coldLane, force: retriesServices, patience: awaitsAll, halt: haltsAtSteps, restores: true},
 	Rebuild: {
@@ -156,7 +158,7 @@ func (t *Ticket) traits() traits {
 // IsRequest reports whether requests issue tickets of this kind. That includes Whole, even for RESTART_APPLICATION.
 func (k Kind) IsRequest() bool { return k >= Rollout }
 
-// IsAutomatic reports whether the kind is Returned, Created or Sequence. Such tickets only restore the desired state,
+// IsAutomatic reports whether the kind is one of Returned to Sequence. Such tickets only restore the desired state,
 // so they wait for everything else that is changing their application. A failover is not automatic in this sense.
 func (k Kind) IsAutomatic() bool { return k <= Sequence }
 

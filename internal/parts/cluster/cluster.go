@@ -57,6 +57,7 @@ func (p *PlanPart) Open() (err error) {
 	p.local = &localNode{deps: deps}
 	deps.OnChange(p.local.forwardEvent)
 	deps.OnWait(p.local.forwardWait)
+	deps.discardUnusedRecords()
 	if deps.Config.Supvisors == nil {
 		return nil
 	}

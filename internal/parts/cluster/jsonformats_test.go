@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/testutil/formattest"
 )
@@ -12,6 +13,7 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[availabilityRecord](t, "place")
 	formattest.Check[frozenRecords](t, "frozen")
+	formattest.Check[cluster.StoredRecords](t, "managed")
 	formattest.Check[storedSettings](t, "settings")
 	formattest.Check[SavedCluster](t, "handover")
 }

@@ -102,6 +102,24 @@ func (l *localNode) Managed(group string) bool {
 	return app != nil && app.Rules.Managed
 }
 
+// DesiredState implements supervisor.RemoteStates.
+func (l *localNode) DesiredState(ns process.Namespec) (isKept, isStopped bool) {
+	n := l.node.Load()
+	if n == nil || !l.Managed(ns.Group) {
+		return false, false
+	}
+	view := n.View()
+	p := view.Process(ns)
+	return view.Self.Availability.IsMember(), p != nil && p.StoppedByUser
+}
+
+// AwaitDesiredState implements supervisor.RemoteStates.
+func (l *localNode) AwaitDesiredState(ctx context.Context) {
+	if n := l.node.Load(); n != nil {
+		n.AwaitRecords(ctx)
+	}
+}
+
 // Sequence implements supervisor.RemoteStates.
 func (l *localNode) Sequence(ns process.Namespec) int {
 	if n := l.node.Load(); n != nil {

@@ -88,6 +88,7 @@ func (c *NodePart) newNode() error {
 	}
 	options.Term, options.Frozen = c.loadTerm(), c.loadFrozen()
 	options.Settings = deps.loadSettings()
+	deps.loadRecords(&options)
 	options.Members = deps.expectedNodes()
 	multicast, err := multicastOf(cfg.Supvisors)
 	if err != nil {
@@ -136,6 +137,7 @@ func (c *NodePart) newNode() error {
 		OnSamplesRequested: func() { deps.Cluster.Statistics.Wake() },
 		HasSecret:          cmp.Or(deps.Joining.Secret, deps.Cluster.Secret) != "" || cfg.Supvisors.Identity,
 		SaveFrozen:         c.saveFrozen,
+		SaveRecords:        deps.saveRecords,
 		AuthorizeOrder:     c.local.authorizeOrder,
 	})
 	if err != nil {

@@ -90,6 +90,8 @@ func (m *Part) Open() (err error) {
 	}
 	if o.RestoreState {
 		managerDeps.Desired = stateStore{deps.State}
+	} else {
+		deps.State.Discard(desiredStateFile) // The file would be outdated when the option is set again.
 	}
 	if o.History {
 		managerDeps.Crashed = func(c child.Crash) { deps.Crashes.Add(crash.NewReport(c)) }

@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"slices"
+)
+
+// With restore_state, a node keeps all records on disk, and merges them again when it starts. The records start nothing
+// by themselves: the Master issues tickets for them, as for the processes that the rules want.
+
+// StoredRecords is the desired state as a node keeps it on disk.
+type StoredRecords struct {
+	Records []Record `json:"records,omitempty"`
+	// Peers lists the identifiers of the other nodes, by which the node recognizes its cluster.
+	Peers []string `json:"peers,omitempty"`
+}
+
+// SaveRecords replaces the records on disk. The next run of the node passes them in Config.Records. The driver must
+// not acknowledge a user's start or stop until the write has ended.
+type SaveRecords struct{ Stored StoredRecords }
+
+func (SaveRecords) effect() {}
+
+// localStartClock is the clock of a record from Config.LocalStarts. The time of such a start is unknown, so any command
+// of a user supersedes it.
+const localStartClock = 1
+
+// saveRecords emits SaveRecords if the records have changed.
+func (c *Core) saveRecords() {
+	if !c.cfg.RestoresState || !c.records.needsSave {
+		return
+	}
+	c.records.needsSave = false
+	records := c.records.sorted()
+	for i, r := range records {
+		// A deferral belongs to a sequence, which ends with the cluster. While the peers still have the deferral, its
+		// higher clock wins.
+		if r.Intent == IntentDeferred {
+			records[i].Intent = IntentRun
+			records[i].Clock--
+		}
+	}
+	c.emit(SaveRecords{Stored: StoredRecords{Records: records, Peers: c.listPeers()}})
+}
+
+func (c *Core) listPeers() []string {
+	return mapSlice(matching(c.nodes, func(n *node) bool { return n != c.self }), identifierOf)
+}
+
+// loadRecords merges what the previous run of the node has stored.
+func (c *Core) loadRecords() {
+	if !c.cfg.RestoresState {
+		return
+	}
+	stored, peers := c.cfg.Records, c.listPeers()
+	wasPeer := func(identifier string) bool { return slices.Contains(stored.Peers, identifier) }
+	if len(stored.Records) > 0 && len(stored.Peers) > 0 && len(peers) > 0 && !slices.ContainsFunc(peers, wasPeer) {
+		c.log(Warn, "restore_state: the stored starts and stops are discarded, because they belong to another cluster")
+		c.records.needsSave = true
+	} else {
+		c.mergeRecords(stored.Records)
+	}
+	for _, app := range c.apps {
+		for _, p := range app.procs {
+			args, wasStarted := c.cfg.LocalStarts[p.ns]
+			mayHaveFinished := p.rules.WaitExit || p.runsOnce() // The process manager has not recorded exits.
+			if wasStarted && p.isManaged() && !p.isJob() && !mayHaveFinished {
+				c.storeRecord(Record{Name: p.ns, Intent: IntentRun, Clock: localStartClock, Node: c.cfg.Self, Args: args})
+			}
+		}
+	}
+}
+
+// isColdStart reports whether no connected node has finished a distribution since it started.
+func (c *Core) isColdStart() bool {
+	return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.state.isActive() && n.hasOperated() })
+}
+
+// hasOperated is like Modes.HasOperated, which releases up to 0.5 do not send.
+func (n *node) hasOperated() bool { return n.modes.HasOperated || n.modes.State.isOperating() }
+
+// awaitsRestore reports whether the processes have yet to come back after a restart of all nodes: apart from successful
+// steps, no run of them is known.
+func (c *Core) awaitsRestore(procs ...*proc) bool {
+	hasRun := func(p *proc) bool { return (!p.neverStarted() || p.downtime.IsRunForgotten) && !c.isDone(p) }
+	return (c.cfg.RestoresState || c.isColdStart()) && !slices.ContainsFunc(procs, hasRun)
+}
+
+// reopenSequences makes a cold start run the whole sequence of each application that has a start_sequence, although the
+// stored records say that its steps have finished. Each node calls it before it takes part in an election, so the
+// Master has the new records in time, even if it has an earlier release or lacks restore_state.
+func (c *Core) reopenSequences() {
+	if !c.cfg.RestoresState || !c.isColdStart() {
+		return
+	}
+	for _, app := range c.apps {
+		if app.rules.StartSequence <= 0 || c.isStoppedAsWhole(app) {
+			continue
+		}
+		for _, p := range app.sequencedProcs() {
+			intent := c.intentOf(p)
+			hasFinished := intent == IntentFinished || intent == IntentRun && c.records.byName[p.ns].WasDone
+			if hasFinished && p.neverStarted() {
+				c.amendRecord(p, IntentRun)
+			}
+		}
+	}
+	c.shareRecords()
+}
+
+// mergeReportedRecords merges the records in the Report of a peer. A peer that has just started may bring a user's
+// start that no other node knew, so the processes that it makes desired become due.
+func (c *Core) mergeReportedRecords(from *node, list []Record) {
+	var undesired []*proc
+	if !from.hasOperated() && len(list) > 0 {
+		for _, app := range c.apps {
+			undesired = append(undesired, matching(app.procs, func(p *proc) bool { return !c.isDesired(p) })...)
+		}
+	}
+	c.mergePeerRecords(from, list)
+	for _, p := range matching(undesired, c.isDesired) {
+		c.markDue(p)
+	}
+}
+
+// hasMissedStop reports whether the local copy of a process was started after a user's stop, by a node that did not
+// know of that stop. Without restore_state, the local node cannot tell: it may have forgotten a later start. A wait_exit
+// program is left to finish.
+func (c *Core) hasMissedStop(p *proc, info *ProcessInfo) bool {
+	isAutomatic := info.Origin == OriginCluster || info.Origin == OriginNode
+	if !c.cfg.RestoresState || !isAutomatic || p.rules.WaitExit {
+		return false
+	}
+	return c.isStoppedByUser(p) && int64(info.Start*1e6) > c.findStopRecord(p).Clock
+}
