@@ -53,9 +53,12 @@ func (s *supvisors) resolve(identifier string) ([]*cluster.InstanceView, error) 
 	return list, nil
 }
 
-// resolveOrLocal is like resolve, but an empty identifier stands for the local node.
+// localIdentifier is the default of an optional identifier. An empty identifier is an unknown name, as in Supvisors.
+const localIdentifier = "."
+
+// resolveOrLocal is like resolve, but localIdentifier stands for the local node.
 func (s *supvisors) resolveOrLocal(identifier string) ([]*cluster.InstanceView, error) {
-	if identifier == "" {
+	if identifier == localIdentifier {
 		return []*cluster.InstanceView{s.node.View().Self}, nil
 	}
 	return s.resolve(identifier)
@@ -154,8 +157,8 @@ var (
 		Name:     identifierParam.Name,
 		Kind:     rpc.String,
 		Optional: true,
-		Default:  "",
-		Doc:      identifierParam.Doc + "; this instance if empty",
+		Default:  localIdentifier,
+		Doc:      identifierParam.Doc + ", or a dot for this instance",
 	}
 	argsParam = rpc.Param{
 		Name:     "extra_args",

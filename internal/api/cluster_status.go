@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -539,7 +538,7 @@ func (s *supvisors) getInner(ctx context.Context, args rpc.Args) (any, error) {
 		for _, p := range procs {
 			info := p.At(n.Identifier)
 			if info == nil && p.Namespec == ns {
-				return nil, rpc.NewFault(rpc.Failed, args.String(1)+" unknown on "+cmp.Or(args.String(0), n.Nick))
+				return nil, rpc.NewFault(rpc.Failed, args.String(1)+" unknown on "+args.String(0))
 			}
 			if info != nil {
 				infos = append(infos, s.innerInfo(n, p, info))

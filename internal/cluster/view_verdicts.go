@@ -55,6 +55,9 @@ func (v *View) decide(tickets []SharedTicket) map[process.Namespec]plan.Verdict 
 // FindObstacles returns, by process, the nodes on which a step keeps a user from starting that process at once. It
 // examines the local node, and the nodes on which the process runs or has run.
 func (v *View) FindObstacles() map[process.Namespec][]plan.Obstacle {
+	if v.Self == nil { // The daemon is standalone.
+		return nil
+	}
 	return plan.FindObstacles(v.describe(nil), func(p *plan.Process) []string {
 		return appendNew(slices.Clip(p.RanOn), v.Self.Identifier)
 	})

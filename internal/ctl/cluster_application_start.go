@@ -25,7 +25,7 @@ func (c *control) startApplication(ctx context.Context, in *invocation, name str
 		return printReply()
 	}
 	var result ops.SequenceResult
-	if err := c.call(ctx, ops.AwaitSequenceMethod, &result, name); err != nil {
+	if err := c.call(ctx, ops.SequenceResultMethod, &result, name); err != nil {
 		// The reply is the whole result if the application has no start sequence, or if the server lacks the method.
 		isComplete := refusal != nil || isFault(err, rpc.NotApplicable) || isFault(err, rpc.UnknownMethod)
 		if printErr := printReply(); printErr != nil || isComplete {

@@ -58,12 +58,12 @@ func mayBeMoving(v *cluster.View, app *cluster.ApplicationView) bool {
 	return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {
 		runsHere := func(p *cluster.ProcessView) bool { return slices.Contains(p.Running, n.Identifier) }
 		hasJobs := n.State == cluster.InstanceRunning && slices.Contains(n.Modes.Jobs, app.Name)
-		return hasJobs || !isServing(n) && slices.ContainsFunc(app.Processes, runsHere)
+		return hasJobs || !acceptsProcesses(n) && slices.ContainsFunc(app.Processes, runsHere)
 	})
 }
 
-// isServing reports whether a node runs, and is neither drained nor about to leave.
-func isServing(n *cluster.InstanceView) bool {
+// acceptsProcesses reports whether a node runs, and is neither drained nor about to leave.
+func acceptsProcesses(n *cluster.InstanceView) bool {
 	return n.State == cluster.InstanceRunning && n.Availability == cluster.Serving && n.Shutdown == nil
 }
 
@@ -71,7 +71,7 @@ func isServing(n *cluster.InstanceView) bool {
 func adviseMove(v *cluster.View, p *cluster.ProcessView) string {
 	mayTake := func(n *cluster.InstanceView) bool {
 		info := p.At(n.Identifier)
-		return info != nil && !info.Disabled && isServing(n) && v.AllowsStartOn(p, n)
+		return info != nil && !info.Disabled && acceptsProcesses(n) && v.AllowsStartOn(p, n)
 	}
 	if !slices.ContainsFunc(v.Instances, mayTake) {
 		return "leave it running, because no allowed node could start it now; change the rules, or bring such a node back"

@@ -19,8 +19,8 @@ type SequenceRequest struct {
 	IsSingle bool `xmlrpc:"single,omitempty"`
 }
 
-// AwaitSequenceMethod takes the name of an application, and returns a [SequenceResult] when its start sequence has ended.
-const AwaitSequenceMethod = "ops.await_sequence"
+// SequenceResultMethod takes the name of an application, and returns a [SequenceResult] when its start sequence has ended.
+const SequenceResultMethod = "ops.get_sequence_result"
 
 // SequenceResult says how the start sequence of an application has ended.
 type SequenceResult struct {

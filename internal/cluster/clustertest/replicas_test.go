@@ -128,8 +128,8 @@ func TestPlantedInReplicas(t *testing.T) {
 		{
 			Fault:   "a FATAL replica is not tried elsewhere",
 			File:    "internal/cluster/replica_placement.go",
-			Fix:     "return h.info.State == process.Fatal &&",
-			Without: "return h.info.State == process.Unknown &&",
+			Fix:     "return r.holder().info.isGivenUp() &&",
+			Without: "return false &&",
 			Test:    "TestSimulationReplicas", Violation: "although a node could run it",
 		},
 		{

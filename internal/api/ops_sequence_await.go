@@ -15,7 +15,7 @@ const reportDelay = time.Second
 
 func (o *operations) awaitSequenceMethod() rpc.Method {
 	return rpc.Method{
-		Name:   ops.AwaitSequenceMethod,
+		Name:   ops.SequenceResultMethod,
 		Doc:    "Wait until no node is running the start sequence of a managed application, and return its result.",
 		Access: rpc.Read,
 		Params: []rpc.Param{applicationParam},
@@ -36,11 +36,14 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 
 // awaitSequence returns the final progress of the start sequence of an application.
 func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.SequenceProgress, error) {
+	progress, err := readSequenceProgress(o.view(), name)
+	if err != nil {
+		return progress, err
+	}
 	watch := o.scheduler.Watch(1)
 	defer watch.Close()
 	// expired is nil unless the only explanation for a stopped process may be that its report is still on its way.
 	var expired <-chan struct{}
-	var progress cluster.SequenceProgress
 	for {
 		select {
 		case <-ctx.Done():
@@ -48,7 +51,6 @@ func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.Se
 		case <-expired:
 			return progress, nil
 		case view := <-watch.C:
-			var err error
 			progress, err = readSequenceProgress(view, name)
 			switch {
 			case err != nil:
