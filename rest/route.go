@@ -57,7 +57,7 @@ type variant struct {
 	kind   bodyKind
 	hidden bool
 	acts   bool // acts selects POST for a method that leaves its authorization to the methods that it calls.
-	// idSuffix tells the operationId of the route from that of another route with the same name.
+	// idSuffix distinguishes the operationId of the route from that of another route with the same name.
 	idSuffix string
 }
 

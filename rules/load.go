@@ -253,7 +253,7 @@ func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]
 	return set
 }
 
-// adviseElement continues the message about an element that is none of fields.
+// adviseElement returns the end of the message about an unknown element, that is, an element that is not in fields.
 func adviseElement[T any](e *element, fields []field[T]) string {
 	switch {
 	case e.space != "":

@@ -35,12 +35,12 @@ type UnusedName struct {
 	Name    string
 	// IsProgram is false for an application element.
 	IsProgram bool
-	// Candidates has the sorted names that the element could have, because no other element names them.
+	// Candidates lists, in sorted order, the names that the user may have meant: those that no other element uses.
 	Candidates []string
 }
 
-// UnusedNames returns the unused elements that have a name, which is probably misspelled. Its argument is that of
-// [Set.Unused].
+// UnusedNames returns the unused elements that select by name instead of by pattern. Such a name is probably
+// misspelled. The argument is the same as for [Set.Unused].
 func (s *Set) UnusedNames(processes map[string][]string) []UnusedName {
 	var names []UnusedName
 	for _, e := range s.unusedElements(processes) {

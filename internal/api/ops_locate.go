@@ -97,7 +97,8 @@ func addStartRules(l *ops.ProcessLocation, view *cluster.View, p *cluster.Proces
 		}
 	}
 	for _, obstacle := range obstacles {
-		// A refusal in the second half of a restart would leave a running process down.
+		// Omit a node that runs the process but would refuse to start it. Otherwise a restart would stop the process,
+		// fail to start it, and leave it down.
 		if !obstacle.IsBarred() || !slices.Contains(l.Running, obstacle.Node.Nick) {
 			l.Unprepared = append(l.Unprepared, obstacle.Node.Nick)
 		}

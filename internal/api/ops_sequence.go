@@ -99,8 +99,8 @@ func parseSequence(
 	return request, err
 }
 
-// defaultStrategy returns the starting strategy of the application. It replaces LOCAL with CONFIG if the rules forbid
-// the local node for a process that they have to place.
+// defaultStrategy returns the starting strategy of the application. It replaces LOCAL with CONFIG if a target has no
+// node yet, and the rules forbid that process on the local node.
 func defaultStrategy(view *cluster.View, r cluster.RunSequence) rules.StartingStrategy {
 	app := view.Application(r.Application)
 	mustLeave := func(t cluster.SequenceTarget) bool {

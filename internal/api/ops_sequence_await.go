@@ -42,7 +42,8 @@ func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.Se
 	}
 	watch := o.scheduler.Watch(1)
 	defer watch.Close()
-	// expired is nil unless the only explanation for a stopped process may be that its report is still on its way.
+	// A process may look stopped only because the report of its start has not arrived yet. expired ends the wait for
+	// that report, and is nil at all other times.
 	var expired <-chan struct{}
 	for {
 		select {

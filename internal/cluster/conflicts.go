@@ -33,7 +33,8 @@ func (c *Core) conflicts() (list []*proc) {
 	return list
 }
 
-// hasUnattendedConflict reports whether there is a conflict that no job of the Master may be about to end.
+// hasUnattendedConflict reports whether a process is in conflict while the Master has no job that could soon resolve
+// the conflict.
 func (c *Core) hasUnattendedConflict() bool {
 	return slices.ContainsFunc(c.conflicts(), func(p *proc) bool { return !c.isAttended(p) })
 }

@@ -109,7 +109,8 @@ func (c *Core) hasIdledBeside(p *proc, n *node) bool {
 		return false
 	}
 	if c.cfg.RestoresState && p.app.rules.StartSequence <= 0 && p.neverStarted() {
-		// A node that has booted alone takes every step for a pinned one, and may thus have refused a restored start.
+		// A node that has booted alone treats every step as pinned, because no other node could run the step. The node
+		// may therefore have refused a start that restore_state asked for.
 		return false
 	}
 	d := c.describeProcess(p)

@@ -32,8 +32,8 @@ func (c *Core) saveRecords() {
 	c.records.needsSave = false
 	records := c.records.sorted()
 	for i, r := range records {
-		// A deferral belongs to a sequence, which ends with the cluster. While the peers still have the deferral, its
-		// higher clock wins.
+		// A deferral belongs to a sequence, which does not survive a restart of the cluster, so it is stored as
+		// IntentRun. The stored record gets a lower clock, so that the deferral wins if a peer still has it.
 		if r.Intent == IntentDeferred {
 			records[i].Intent = IntentRun
 			records[i].Clock--
@@ -107,8 +107,9 @@ func (c *Core) reopenSequences() {
 	c.shareRecords()
 }
 
-// mergeReportedRecords merges the records in the Report of a peer. A peer that has just started may bring a user's
-// start that no other node knew, so the processes that it makes desired become due.
+// mergeReportedRecords merges the records in the Report of a peer. A peer that has just started may have stored a
+// user's start that no other node knew about. Processes that become desired through the merge are therefore marked as
+// due for a start.
 func (c *Core) mergeReportedRecords(from *node, list []Record) {
 	var undesired []*proc
 	if !from.hasOperated() && len(list) > 0 {

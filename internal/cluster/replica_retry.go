@@ -14,8 +14,9 @@ func (p *ProcessInfo) isGivenUp() bool {
 	return p.State == process.Fatal || p.Replica.UnhealthyStop != ""
 }
 
-// hasRunStably reports whether a RUNNING replica has worked for stableUptime by now, a monotonic time of its node. The
-// time that a health check needs to fail does not count, or a replica with a slow check would move forever.
+// hasRunStably reports whether a RUNNING replica has worked for at least stableUptime. now is a monotonic time of the
+// replica's node. The time that a health check needs to fail does not count, because otherwise a replica with a slow
+// check would move between nodes forever.
 func (p *ProcessInfo) hasRunStably(now float64) bool {
 	return p.State == process.Running && now-p.StartMono >= seconds(stableUptime+p.Replica.UnhealthyStopDelay)
 }

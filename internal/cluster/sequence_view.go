@@ -15,9 +15,9 @@ func (a *ApplicationView) HasStartSequence() bool {
 	return a.Rules.Managed && slices.ContainsFunc(a.Processes, isSequenced)
 }
 
-// KeepsForUsers reports whether the rules let only a user who names the process start it, because it is outside the
-// start sequence of its application. A start of the whole application leaves such a process alone, and a restart starts
-// it again only if it was running.
+// KeepsForUsers reports whether a process is outside the start sequence of its application, and therefore starts only
+// if a user names it. A start of the whole application skips such a process, and a restart starts the process again
+// only if it was running.
 func (a *ApplicationView) KeepsForUsers(p *ProcessView) bool {
 	return p.Rules.StartSequence <= 0 && p.FollowsSequence() && a.HasStartSequence()
 }

@@ -49,8 +49,9 @@ func (v *View) namesNode(identifiers []string, n *InstanceView) bool {
 	})
 }
 
-// isApartFromApplication reports whether the other processes of an application that stays together run on an allowed
-// node, and none of them shares the node n or, for SINGLE_NODE, its host.
+// isApartFromApplication reports whether running p on the node n separates p from the rest of an application that must
+// stay together. That is the case if other processes of the application run on an allowed node, and none of them runs
+// on n or, for SINGLE_NODE, on the host of n.
 func (v *View) isApartFromApplication(app *ApplicationView, p *ProcessView, n *InstanceView) (isApart bool) {
 	for _, other := range app.Processes {
 		if other.Namespec == p.Namespec || !other.FollowsSequence() {

@@ -43,7 +43,8 @@ func (v *View) SequenceProgress(app *ApplicationView) SequenceProgress {
 }
 
 // hasJobFor reports whether a running node holds a ticket for a process in the start sequence of an application. A node
-// without tickets counts if it is starting or stopping any process of the application.
+// that has a job for the application also counts if it is stopping processes, or if its release is too old to publish
+// tickets.
 func (v *View) hasJobFor(app *ApplicationView) bool {
 	isOfSequence := func(t SharedTicket) bool {
 		p := v.Process(t.Start.Process)

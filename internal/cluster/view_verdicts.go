@@ -52,8 +52,8 @@ func (v *View) decide(tickets []SharedTicket) map[process.Namespec]plan.Verdict 
 	return verdicts
 }
 
-// FindObstacles returns, by process, the nodes on which a step keeps a user from starting that process at once. It
-// examines the local node, and the nodes on which the process runs or has run.
+// FindObstacles returns, for each process, the nodes on which a step prevents a user from starting that process at
+// once. It examines the local node, and the nodes on which the process runs or has run.
 func (v *View) FindObstacles() map[process.Namespec][]plan.Obstacle {
 	if v.Self == nil { // The daemon is standalone.
 		return nil

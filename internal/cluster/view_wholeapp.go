@@ -17,8 +17,9 @@ func (p *ProcessView) HasAutostart() bool {
 	})
 }
 
-// TargetOn returns the target that starts a process on the node n if it runs there, or if the rules allow that node.
-// Otherwise the target lets the rules choose the node. For a restart, v must be a view from before the stop.
+// TargetOn returns the target for starting a process. The target names the node n if the process runs on n, or if the
+// rules allow n. Otherwise the target lets the rules choose the node. For a restart, v must be a view from before the
+// stop.
 func (v *View) TargetOn(p *ProcessView, n *InstanceView) SequenceTarget {
 	target := SequenceTarget{Process: p.Namespec.Process}
 	if slices.Contains(p.Running, n.Identifier) || v.AllowsStartOn(p, n) {

@@ -133,7 +133,8 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 	return nil
 }
 
-// describeDuplicate returns the error for a section of a set that another file has too, at the position first.
+// describeDuplicate returns the error message for a section of a set that another file also defines. first is the
+// position of that other definition.
 func (l *loader) describeDuplicate(first ini.Position) string {
 	text := first.String() + " has this section too: remove one of the two"
 	for _, set := range l.sets {

@@ -13,7 +13,7 @@ import (
 
 // This file has the remarks of apply. They go to standard error, because scripts read its standard output.
 
-// longRollout is the duration from which apply announces how long a roll-out will take.
+// longRollout is the shortest estimated duration of a roll-out that apply announces.
 const longRollout = 20 * time.Second
 
 func (c *control) announceDuration(plan ops.SetPlan) {
@@ -28,7 +28,7 @@ func (c *control) announceDuration(plan ops.SetPlan) {
 	}
 }
 
-// noteSubfolders explains why the entries of a folder that hold configuration files are left out of a set.
+// noteSubfolders explains that a set cannot have subfolders, if a skipped subfolder contains configuration files.
 func (c *control) noteSubfolders(folder string, leftOut []string) {
 	for _, name := range leftOut {
 		files, _ := config.Set{Dir: filepath.Join(folder, name)}.Files("") // Most entries are no folders.
@@ -38,8 +38,8 @@ func (c *control) noteSubfolders(folder string, leftOut []string) {
 	}
 }
 
-// reportRemovals names the processes that the roll-out of a plan has removed. Users may expect a folder to add to the
-// set, so it also says how to get them back.
+// reportRemovals names the processes that the roll-out of a plan has removed. Users may expect apply to add files to
+// the set instead of replacing them, so reportRemovals also says how to restore the previous files.
 func (c *control) reportRemovals(in *invocation, plan ops.SetPlan) {
 	lines := describeRemovals(plan.Nodes)
 	for _, line := range lines {

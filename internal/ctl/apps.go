@@ -14,8 +14,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// showApps prints the applications with replicas, and the managed applications that are named or go to a terminal. The
-// exit status is 1 if one of them is degraded or down, except for a managed application that is not named.
+// showApps prints the applications with replicas. It also prints managed applications if the user names them, or if the
+// output is a terminal. The exit status is 1 if an application is degraded or down, but a managed application counts
+// only if the user has named it.
 func showApps(ctx context.Context, c *control, in *invocation) error {
 	apps, raw, err := c.fetchApps(ctx, in.names)
 	if err != nil {

@@ -56,7 +56,8 @@ func (c *control) startApplication(ctx context.Context, in *invocation, name str
 }
 
 // maySucceedDespite reports whether the result of the sequence decides the exit status. refusal is the error of the
-// command's method, or nil. The state DISTRIBUTION refuses a start for as long as the Master's own sequences last.
+// command's method, or nil. BAD_SUPVISORS_STATE need not be a failure of start_application: the cluster refuses starts
+// in the state DISTRIBUTION, in which the Master may already be starting the application.
 func maySucceedDespite(in *invocation, refusal error) bool {
 	mayBeStarting := in.name == "start_application" && isFault(refusal, rpc.BadSupvisorsState)
 	return refusal == nil || mayBeStarting || isFault(refusal, rpc.AlreadyStarted) || isFault(refusal, rpc.NotRunning)

@@ -25,7 +25,7 @@ func rereadRules(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// adviseApply tells the users of sets that reread_rules has not read their folder.
+// adviseApply tells a user of sets that reread_rules reads only the nodes' copies, and that edited files need apply.
 func adviseApply(ctx context.Context, c *control, _ *invocation) {
 	fleet, _ := fetch[ops.FleetStatus](ctx, c, "ops.fleet") // After an error, there is no advice.
 	if slices.ContainsFunc(fleet.Nodes, func(n ops.NodeSet) bool { return n.Sum != "" }) {

@@ -111,8 +111,9 @@ func (c *control) selectCrashed(ctx context.Context, word string, nodes []string
 	return operation.SelectNames(slices.Compact(known), []string{word}), nil
 }
 
-// showCrashInContext implements the command crash for a saved login, with which each line begins with its node. The
-// crashes of a managed process are counted across the nodes. Otherwise each node prints its own report.
+// showCrashInContext implements the command crash for a saved login. In that mode, each line of output begins with its
+// node. The crashes of a managed process are numbered across all nodes. For other processes, each node prints its own
+// report.
 func (c *control) showCrashInContext(ctx context.Context, in *invocation, nodes []string, number int) error {
 	name := in.names[0]
 	reports, _, err := c.fetchCrashes(ctx, in.names[:1], nodes)

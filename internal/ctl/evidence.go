@@ -28,8 +28,9 @@ func (c *control) evidenceNodes(ctx context.Context, in *invocation) ([]string, 
 	return answeringNodes(c.dropFailedNodes(responses)), err
 }
 
-// readsWholeCluster decides the scope of a command without --nodes. Only history and logs can stay on the server, for
-// the sake of scripts. They do so if the output is piped, and any names select only plain processes of the server.
+// readsWholeCluster reports whether a command without --nodes reads all nodes. For compatibility with scripts, history
+// and logs read only the server if the output is piped, no saved login is used, and the arguments are empty or select
+// only processes of the server that have neither rules nor replicas.
 func (c *control) readsWholeCluster(ctx context.Context, in *invocation) (bool, error) {
 	switch {
 	case in.text("nodes") != "":

@@ -20,7 +20,7 @@ func showHistory(ctx context.Context, c *control, in *invocation) error {
 	}
 	h := historyReader{c: c, in: in, namesNodes: c.namesEventNodes(in, nodes)}
 	if len(nodes) > 1 && !h.namesNodes && !c.printsJSON {
-		// Scripts have always received the nodes if the server has no record of its own.
+		// For compatibility with scripts, each line names its node if the server has no record of its own.
 		own, _ := fetch[[]ops.HistoryRecord](ctx, c, "ops.history", append(listOption("names", in.names), newestOnly))
 		h.namesNodes = len(own) == 0
 	}

@@ -99,7 +99,8 @@ func (h historyReader) follow(ctx context.Context, nodes []string) error {
 	return ctx.Err()
 }
 
-// followNode prints the new records of one node. It waits for a node that fails, unless the user has chosen that node.
+// followNode prints the new records of one node. If the node fails, followNode waits for it to return. If the user has
+// selected the node with --nodes, followNode returns the error instead.
 func (h historyReader) followNode(ctx context.Context, p historyPosition) error {
 	// The limit -n applies only to past records.
 	options := slices.DeleteFunc(h.options(p.nodes), func(m rpc.Member) bool { return m.Name == "n" })

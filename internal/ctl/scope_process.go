@@ -66,8 +66,9 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 	return nil
 }
 
-// expandClusterPatterns replaces the patterns among words with the known names that they select. The bare name of an app
-// or an application stays, followed by the exclusions, because only the daemon knows what it means to start all of it.
+// expandClusterPatterns replaces the patterns among words with the known names that they select. It keeps the bare name
+// of an app or an application, followed by the exclusions, because only the daemon knows which processes a start of the
+// whole application includes.
 func (c *control) expandClusterPatterns(words, known []string) []string {
 	if !slices.ContainsFunc(words, operation.IsPattern) {
 		return words

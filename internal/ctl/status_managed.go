@@ -45,7 +45,8 @@ func (s *statusReport) fetchKnownManaged(ctx context.Context) []statusRow {
 }
 
 // withManaged replaces the server's own copies of managed processes with the current copies in the cluster, and sets
-// s.managed. It asks other nodes only for a named application, whose state scripts read, and for the usage of -o wide.
+// s.managed. It queries other nodes in only two cases: for a named application, because scripts rely on its state, and
+// for the resource usage that -o wide shows.
 func (s *statusReport) withManaged(ctx context.Context, local []statusRow) ([]statusRow, error) {
 	known := s.fetchKnownManaged(ctx)
 	if len(known) == 0 && len(s.c.named) == 0 {

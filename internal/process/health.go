@@ -100,8 +100,8 @@ func (i *Info) IsStoppedAsUnhealthy(s *Spec) bool {
 		s.Schedule == ""
 }
 
-// UnhealthyStopDelay returns how long a process may have been sick when alive_action=stop stops it. It returns 0 for
-// the other actions.
+// UnhealthyStopDelay returns the longest time for which a process can be unhealthy before alive_action=stop stops it.
+// It returns 0 for the other actions.
 func (s *Spec) UnhealthyStopDelay() time.Duration {
 	if s.AliveAction != AliveStop {
 		return 0

@@ -19,8 +19,8 @@ const (
 	RunFailed    Result = "failed"
 	RunSkipped   Result = "skipped" // The run was left out by design, for example because of the option overlap.
 	RunMissed    Result = "missed"  // A fault has prevented the run.
-	// RunDelayed means that a fault holds the run up, but the run may still start. An Outcome has RunMissed instead,
-	// because it is stored and outlasts the wait. Info.DelayedRun tells the two apart.
+	// RunDelayed means that a fault delays the run, but the run may still start. An Outcome records such a run as
+	// RunMissed, because the Outcome is stored and may outlast the delay. Info.DelayedRun distinguishes the two cases.
 	RunDelayed Result = "delayed"
 )
 

@@ -161,7 +161,7 @@ func (s *Supervisor) lookupClusterDesired(spec *process.Spec) (isKept, isStopped
 }
 
 // RecordedStarts returns the extra arguments of the processes whose start is recorded for restore_state. The cluster
-// takes over the starts from before it kept the desired state of a process.
+// imports these starts, which may date from before the cluster kept the desired state of those processes.
 func (s *Supervisor) RecordedStarts() map[process.Namespec]string {
 	w := s.desired
 	if w == nil {

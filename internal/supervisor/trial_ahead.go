@@ -53,7 +53,7 @@ func withSpecs(g config.Group, specs []*process.Spec) config.Group {
 	return g
 }
 
-// isNeededBy reports whether one of the users depends on a process of the group.
+// isNeededBy reports whether one of the processes in users depends on a process of the group.
 func isNeededBy(g config.Group, users []*process.Spec) bool {
 	for _, user := range users {
 		for _, need := range user.Dependencies {

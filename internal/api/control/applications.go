@@ -8,8 +8,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The bare name of an application with rules stands for the whole application. An operation expands it to "name:*", but
-// lets the rules choose the nodes, and starts no process that the rules keep for users.
+// The bare name of an application with rules stands for the whole application. An operation expands the name to
+// "name:*", but lets the rules choose the nodes. A process outside the start sequence is "kept for users": it starts
+// only if the user names it (see cluster.ApplicationView.KeepsForUsers).
 
 // expandApplications replaces the bare names of applications among words, and sets o.namedApplications.
 func (o *operation) expandApplications(verb ops.Verb, words []string) []string {
@@ -30,8 +31,8 @@ func (o *operation) expandApplications(verb ops.Verb, words []string) []string {
 	return words
 }
 
-// knowsMembers reports whether the locations say which processes of an application a verb concerns. Those of an older
-// server do not say which processes start with the application.
+// knowsMembers reports whether o.locations says which processes of an application the verb applies to. The result is
+// false for a start or a restart if no process has StartsWithApplication, which an older server never sets.
 func (o *operation) knowsMembers(verb ops.Verb, application string) bool {
 	isMember := func(l Location) bool { return l.Group == application && l.StartsWithApplication }
 	return verb != ops.Start && verb != ops.Restart || len(o.locations.Names(isMember)) > 0
@@ -43,8 +44,9 @@ func (s selection) isInNamedApplication(word string) bool {
 	return word != "all" && slices.Contains(s.namedApplications, process.ParseNamespec(word).Group)
 }
 
-// isKeptForUsers reports whether a start or a restart leaves a process alone, because the user has selected it only with
-// the name of its application. A restart includes what was running, apart from manual tasks.
+// isKeptForUsers reports whether a start or a restart skips a process that does not start with its application, because
+// the user has named only the application. A restart does not skip a running process, unless that process is a manual
+// task.
 func (o *operation) isKeptForUsers(name string, isRestart bool) bool {
 	l, isManaged := o.locations.Find(name)
 	if !isManaged || l.StartsWithApplication || !o.isInNamedApplication(name) || o.isSelectedByName(name) {

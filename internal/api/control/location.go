@@ -26,10 +26,11 @@ type Location struct {
 	Doubt string `xmlrpc:"doubt"`
 	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
-	// IsRuled is true if the rules decide about a user's start at present. It is false during a conflict or a freeze,
-	// and without a Master.
+	// IsRuled is true if the rules currently apply when a user starts the process. It is false during a conflict or a
+	// freeze, and without a Master.
 	IsRuled bool `xmlrpc:"ruled,omitempty"`
-	// Forbidden lists those of Server and Last on which the rules forbid a start, or which lack the program.
+	// Forbidden lists the nodes on which the rules forbid a start, or which lack the program. Only the nodes Server and
+	// Last are checked.
 	Forbidden []string `xmlrpc:"forbidden,omitempty"`
 	// Unprepared lists the nodes on which a start has to go through the cluster, because of a step that is tied to the
 	// host. It covers Server and the nodes that have run the process.

@@ -82,14 +82,15 @@ func (o *operation) routeOf(a action, name string) route {
 	return r
 }
 
-// leavesNodeToRules reports whether the rules choose the node for a process or a group even if they allow the server.
-// They do if the server is an arbitrary node, or if the user has named the whole application.
+// leavesNodeToRules reports whether the rules choose the node for a process or a group, even if the process may run on
+// the server. The rules choose if the server is an arbitrary node (the request has UsesMaster), or if the user has
+// named the whole application.
 func (o *operation) leavesNodeToRules(name string) bool {
 	return (o.request.UsesMaster || o.isInNamedApplication(name)) && !o.isOnOneNode()
 }
 
-// obeysRules reports whether the rules apply to an action on a process. A start on chosen nodes, of "all" or with extra
-// arguments has the meaning that it has in Supervisor.
+// obeysRules reports whether the rules apply to an action on a process. A start behaves as in Supervisor, and ignores
+// the rules, if the user has chosen the nodes, has named "all", or passes extra arguments.
 func (o *operation) obeysRules(a action, l Location) bool {
 	return a.startsProcess && l.IsRuled && !o.isOnOneNode() && !a.isConfined && len(a.args) == 0
 }
@@ -127,7 +128,7 @@ func (o *operation) announceRoute(a action, r route) {
 // routeResult is the result of an action on one process.
 type routeResult struct {
 	rpc.Fault
-	// note has what the status cannot say, such as the node that the rules have chosen. It may be "".
+	// note holds information that the status cannot express, such as the node that the rules have chosen. It may be "".
 	note string
 }
 
@@ -183,7 +184,8 @@ func (o *operation) resumeJob(ctx context.Context, r route) (description string,
 	return description, err
 }
 
-// startThroughMaster is like startByRules for a job, and for a server whose locations are not ruled.
+// startThroughMaster starts a process with supvisors.start_process. It replaces startByRules for a job, and if the
+// server has not set Location.IsRuled.
 func (o *operation) startThroughMaster(ctx context.Context, name string) error {
 	var rules struct {
 		Strategy string `xmlrpc:"starting_strategy"`
@@ -254,9 +256,9 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 	return routes, nil
 }
 
-// selectsRemotely reports whether "group:*" selects a process that the node of the operation lacks. As in Supervisor, a
-// start of a group that the node has does not reach a stopped process of another node, unless it is part of a sequence
-// that restarts.
+// selectsRemotely reports whether "group:*" selects a process that the node of the operation lacks. If that node has
+// the group, a start skips the stopped processes of other nodes, as in Supervisor. A restart includes such a process if
+// it has a start_sequence.
 func (o *operation) selectsRemotely(a action, r route, hasGroup bool) bool {
 	switch {
 	case o.isInNamedApplication(r.name) && !o.isOnOneNode():

@@ -26,7 +26,8 @@ func (h AppHealth) State() string {
 	return string(h)
 }
 
-// Combine returns the health of an application that consists of two parts with the healths h and other.
+// Combine returns the overall health of an application, given the health h of one part and the health other of the
+// rest.
 func (h AppHealth) Combine(other AppHealth) AppHealth {
 	switch {
 	case h == other, other == AppStopped:

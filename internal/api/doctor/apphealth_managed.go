@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// JudgeManaged is like [JudgeApp] for the managed processes of an application. An application whose work ends with its
-// steps is ok after they have succeeded, unless a user has stopped one of its processes.
+// JudgeManaged is like [JudgeApp] for the managed processes of an application. An application that only runs steps is
+// ok after the steps have succeeded, unless a user has stopped one of its processes.
 func JudgeManaged(processes []*cluster.ProcessView, problems []Problem) AppHealth {
 	has := func(test func(*cluster.ProcessView) bool) bool { return slices.ContainsFunc(processes, test) }
 	isError := func(p Problem) bool { return p.Severity == Error }

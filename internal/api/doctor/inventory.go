@@ -87,8 +87,9 @@ func (inv inventory) mayBeStereotype(name string) bool {
 	return !slices.ContainsFunc(inv.nodes, func(n inventoryNode) bool { return n.isCalled(name) })
 }
 
-// findMeantNode returns the nick or the stereotype that a name misspells, or "". It needs to know all nodes, so only a
-// daemon can tell. A name that differs only in its number may be meant for a node that is added later.
+// findMeantNode returns the nick or the stereotype of which name is a misspelling, or "". The check needs the list of
+// all nodes, so it works only in a daemon. A name that differs only in its trailing number is not a misspelling,
+// because it may refer to a node that will be added later.
 func (inv inventory) findMeantNode(name string) string {
 	if inv.view == nil || inv.isOpen || !inv.isComplete() || !inv.mayBeStereotype(name) {
 		return ""

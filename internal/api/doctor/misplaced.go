@@ -49,8 +49,8 @@ func misplacedCopies(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 	return found
 }
 
-// mayBeMoving reports whether the processes of an application may be apart only until the cluster has finished a start,
-// a stop, a drain or a conciliation.
+// mayBeMoving reports whether the processes of an application may be on different nodes only temporarily, until the
+// cluster has finished a start, a stop, a drain or a conciliation.
 func mayBeMoving(v *cluster.View, app *cluster.ApplicationView) bool {
 	if app.State != cluster.ApplicationRunning || slices.ContainsFunc(app.Processes, app.InConflict) {
 		return true

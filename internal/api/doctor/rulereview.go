@@ -172,8 +172,8 @@ func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFi
 	return []RuleFinding{f}
 }
 
-// checkSpelling completes f if an identifiers rule misspells a node. The other names of the rule hide that mistake until
-// a failover needs the node.
+// checkSpelling returns f with a text and a hint if an identifiers rule misspells a node, and nil otherwise. If the
+// rule also names valid nodes, the mistake would go unnoticed until a failover needs the misspelled node.
 func (r *ruleReview) checkSpelling(f RuleFinding, ids rules.Identifiers) []RuleFinding {
 	for _, name := range ids.Names {
 		if meant := r.findMeantNode(name); meant != "" && !slices.Contains(ids.Names, meant) {

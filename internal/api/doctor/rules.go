@@ -117,10 +117,10 @@ func unusedRules(cfg *config.Config, set *rules.Set, v *cluster.View, sets SetsF
 	return found
 }
 
-// maxCandidates is the length of the longest list of names that the hint for an unused element offers.
+// maxCandidates is the maximum number of names that the hint for an unused element suggests.
 const maxCandidates = 8
 
-// adviseName returns the hint for an unused element. meant is the name that it probably misspells, or "".
+// adviseName returns the hint for an unused element. meant is the name that the user probably intended, or "".
 func adviseName(unused rules.UnusedName, meant string) string {
 	if meant != "" {
 		return "change the name to " + meant + ", or remove the element"

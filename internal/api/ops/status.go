@@ -66,10 +66,11 @@ type ProcessLocation struct {
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
 	// NeedsPlacement is true if the process has no last node, and a restart must leave its node to the rules.
 	NeedsPlacement bool `xmlrpc:"unplaced,omitempty"`
-	// IsRuled is true if the rules decide about a user's start at present. It is false during a conflict or a freeze,
-	// and without a Master.
+	// IsRuled is true if the rules currently apply when a user starts the process. It is false during a conflict or a
+	// freeze, and without a Master.
 	IsRuled bool `xmlrpc:"ruled,omitempty"`
-	// Forbidden lists those of Node and Last on which the rules forbid a start, or which lack the program.
+	// Forbidden lists the nodes on which the rules forbid a start, or which lack the program. Only the nodes in the
+	// fields Node and Last are checked.
 	Forbidden []string `xmlrpc:"forbidden,omitempty"`
 	// Unprepared lists the nodes on which a start has to go through the cluster, because of a step that is tied to the
 	// host. It covers Node and the nodes that have run the process.

@@ -19,8 +19,8 @@ func Decide(c *Cluster) (verdicts []Verdict) {
 	return verdicts
 }
 
-// FindObstacles returns, by process, the nodes on which a user's start of that process alone would have to run a step,
-// wait for one, or be refused. It examines the nodes whose IDs nodesOf returns.
+// FindObstacles returns, for each process, the nodes on which a user cannot start that single process at once: a step
+// would have to run or finish first, or the start would be refused. It examines the nodes whose IDs nodesOf returns.
 func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Namespec][]Obstacle {
 	obstacles := map[process.Namespec][]Obstacle{}
 	visitApplications(c, func(s *scope) {

@@ -6,7 +6,7 @@ package rollout
 type Prelude struct {
 	// Starts lists the new required steps and the new processes before them, in start order.
 	Starts []EarlyStart `json:"starts,omitempty"`
-	// Restarts lists the running processes that change, and that come before all of those steps.
+	// Restarts lists the running processes that the set changes, and that start before all of the new required steps.
 	Restarts []string `json:"restarts,omitempty"`
 }
 

@@ -59,7 +59,7 @@ func (s sequence) listMissing() []cluster.SequenceTarget {
 }
 
 // withoutMembersOfOtherNodes removes the members of the sequence from a list if the application runs on another node.
-// Only listMissing then selects among them, so that a finished migration does not run again.
+// In that case, listMissing alone decides which members start, so that a finished migration does not run again.
 func (s sequence) withoutMembersOfOtherNodes(list []supervisor.Process) []supervisor.Process {
 	if !s.isOrdered() || !s.view.RunsApartFrom(s.app, s.view.Self) {
 		return list

@@ -12,7 +12,8 @@ import (
 // keptForUsersText says why the start of a whole application leaves a process alone.
 const keptForUsersText = "it has no start_sequence"
 
-// isKeptForUsers reports whether the rules keep the process of a place for users.
+// isKeptForUsers reports whether the process of a place starts only if a user names it. See
+// cluster.ApplicationView.KeepsForUsers.
 func isKeptForUsers(v *cluster.View, place Place) bool {
 	name := process.ParseNamespec(place.Process)
 	p := v.Process(name)
@@ -30,8 +31,8 @@ func (s scenario) leavingKeptProcesses(f Forecast) Forecast {
 	return f
 }
 
-// followingRules completes the start or restart of a group on one node. It lets the rules place the processes that they
-// forbid on that node, and adds the missing members of the start sequence.
+// followingRules completes the forecast for the start or restart of a group on one node. If the rules forbid a process
+// on that node, they choose another node. followingRules also adds the missing members of the start sequence.
 func (s scenario) followingRules(f Forecast) Forecast {
 	node := s.view.Instance(s.targetNode())
 	if node == nil || !s.app.HasStartSequence() {
@@ -63,7 +64,8 @@ func (s scenario) followingRules(f Forecast) Forecast {
 	return f
 }
 
-// withoutForbiddenNodes lets the rules place each process that they keep for users and forbid on its node.
+// withoutForbiddenNodes returns a copy of places. If a process is outside the start sequence, and the rules forbid it
+// on the node of its place, the copy has no node, so that the rules choose one.
 func withoutForbiddenNodes(v *cluster.View, places []Place) []Place {
 	places = slices.Clone(places)
 	for i, place := range places {

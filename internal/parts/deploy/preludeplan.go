@@ -104,7 +104,8 @@ func findPrelude(byNode map[string][]sequenceChange) (prelude rollout.Prelude) {
 	}
 	starts := slices.Clone(steps)
 	for _, c := range byKind[addsProcess] {
-		// A renamed process must not run beside its predecessor, which serves the step instead.
+		// A new process with the same position in the start order as a removed one may be that process under a new
+		// name. The two must not run together, so the step uses the old process, and the new one starts later.
 		mayBeRenamed := slices.ContainsFunc(byKind[removesCopy], func(old sequenceChange) bool {
 			return old.Application == c.Application && old.Program == c.Program
 		})
@@ -138,7 +139,8 @@ func (t *draftOrder) planPrelude(v *cluster.View) {
 	if prelude.IsZero() || v == nil {
 		return
 	}
-	// An earlier release would restart its programs without waiting for its turn, or drop the prelude as the Master.
+	// A node with an earlier release would restart its programs without waiting for its turn. As the Master, such a
+	// node would also drop the prelude.
 	for _, n := range v.Instances {
 		if n.State == cluster.InstanceRunning && n.Modes.Protocol < cluster.EarlyStepsProtocol {
 			t.warnings.add(n.Nick, "it runs an earlier release of supvisors, so the new required steps run only after "+

@@ -29,8 +29,8 @@ const (
 	stageFatal   = "fatal"
 )
 
-// isImpliedBy reports whether a message about one of the stages leaves nothing to say about this stage. In particular,
-// the failures that have made a program FATAL are no news of their own.
+// isImpliedBy reports whether a message about one of the given stages makes a message about this stage redundant. In
+// particular, the failures that have made a program FATAL get no separate notification.
 func (id stageID) isImpliedBy(stages []string) bool {
 	return id.stage == "" && len(stages) > 0 || id.stage == stageFailing && slices.Contains(stages, stageFatal)
 }
