@@ -257,7 +257,7 @@ func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]
 func adviseElement[T any](e *element, fields []field[T]) string {
 	switch {
 	case e.space != "":
-		return ", because it has a namespace"
+		return "; remove its XML namespace"
 	case e.name == "reference", slices.Contains(fieldNames(programFields), e.name):
 		return " here: put it inside <program>"
 	case e.name == "programs", slices.Contains(fieldNames(applicationFields), e.name):

@@ -33,9 +33,11 @@ func (o *operations) locateMethod() rpc.Method {
 				}
 				isSequenced := view.OrdersStartOf(app.Name) &&
 					rejectWithoutMajority(o.owners, view, cluster.StartApplication{Name: app.Name}) == nil
+				isRuled := view.CheckRequest(cluster.RunSequence{}) == nil && !slices.ContainsFunc(app.Processes, app.InConflict)
 				for _, p := range app.Processes {
 					if !p.IsReplica { // ops.replicas has their locations.
 						location := o.locateProcess(view, p)
+						location.IsRuled = isRuled && location.Doubt == ""
 						addStartRules(&location, view, p, obstacles[p.Namespec])
 						location.IsSequenced = isSequenced
 						location.IsPending = doctor.IsStartPending(verdicts[p.Namespec])
@@ -81,8 +83,6 @@ func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) o
 
 // addStartRules adds to a location what the rules say about a user's start of the process.
 func addStartRules(l *ops.ProcessLocation, view *cluster.View, p *cluster.ProcessView, obstacles []plan.Obstacle) {
-	isInConflict := view.EffectiveState() == cluster.Conciliation
-	l.IsRuled = l.Doubt == "" && !isInConflict && view.CheckRequest(cluster.RunSequence{}) == nil
 	l.IsManualTask = view.SkipsTask(p.Namespec)
 	l.StartsWithApplication = !l.IsManualTask && !view.Application(l.Group).KeepsForUsers(p)
 	l.IsJob = p.RunsOnSchedule()

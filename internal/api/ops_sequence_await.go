@@ -25,7 +25,12 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 			if err != nil {
 				return nil, err
 			}
-			result := ops.SequenceResult{IsUp: progress.IsUp, IsFinished: progress.IsFinished, Failures: []ops.SequenceFailure{}}
+			result := ops.SequenceResult{
+				Failures:   []ops.SequenceFailure{},
+				Size:       progress.Size,
+				IsUp:       progress.IsUp,
+				IsFinished: progress.IsFinished,
+			}
 			for _, f := range progress.Failures {
 				result.Failures = append(result.Failures, ops.SequenceFailure{Name: f.Process.String(), Reason: f.Reason})
 			}

@@ -6,12 +6,21 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// This file says where the rules allow a managed process. It ignores the state and the load of the nodes, which matter
-// only if the cluster chooses the node.
+// This file says where the rules allow a managed process. It ignores the load of the nodes, which matters only if the
+// cluster chooses the node.
 
-// AllowsStartOn reports whether a node has the program of a managed process, and identifiers and distribution allow a
-// start there. A process whose rule has @ or # is allowed nowhere until the cluster has assigned its node.
+// AllowsStartOn reports whether a managed process may start on a node. The rules must allow that. A drained node counts
+// only if no other node could take the process, because the drain would move the process at once.
 func (v *View) AllowsStartOn(p *ProcessView, n *InstanceView) bool {
+	couldTake := func(other *InstanceView) bool {
+		return describeNode(other).IsAvailable && v.fitsRules(p, other) && !p.At(other.Identifier).Disabled
+	}
+	return v.fitsRules(p, n) && (n.Availability == Serving || !slices.ContainsFunc(v.Instances, couldTake))
+}
+
+// fitsRules reports whether a node has the program of a managed process, and identifiers and distribution allow a start
+// there. A process whose rule has @ or # is allowed nowhere until the cluster has assigned its node.
+func (v *View) fitsRules(p *ProcessView, n *InstanceView) bool {
 	if p.At(n.Identifier) == nil {
 		return false
 	}

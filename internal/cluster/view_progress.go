@@ -15,6 +15,8 @@ type SequenceProgress struct {
 	IsUnderWay bool
 	// Failures lists the required processes that are neither ready nor finished, in start order.
 	Failures []SequenceOutcome
+	// Size is the number of processes in the sequence.
+	Size int
 	// IsUp is true if any process of the sequence is starting or running.
 	IsUp bool
 	// IsFinished is true if all processes of the sequence have exited as expected.
@@ -30,7 +32,7 @@ func (v *View) SequenceProgress(app *ApplicationView) SequenceProgress {
 	slices.SortStableFunc(members, func(a, b *ProcessView) int {
 		return cmp.Compare(a.Rules.StartSequence, b.Rules.StartSequence)
 	})
-	progress := SequenceProgress{IsFinished: true}
+	progress := SequenceProgress{Size: len(members), IsFinished: true}
 	decided := v.WithVerdicts()
 	for _, p := range members {
 		progress.IsUp = progress.IsUp || p.State.IsRunning()

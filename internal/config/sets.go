@@ -139,7 +139,7 @@ func (l *loader) describeDuplicate(first ini.Position) string {
 	text := first.String() + " has this section too: remove one of the two"
 	for _, set := range l.sets {
 		if set.Dir == filepath.Dir(first.File) {
-			return text + "; that file is a copy from the set " + set.Name + ", which only apply --set " + set.Name + " changes"
+			return text + "; that file is a copy from the set " + set.Name + ": to change it, run apply --set " + set.Name
 		}
 	}
 	return text

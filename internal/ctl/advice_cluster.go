@@ -93,7 +93,7 @@ func (s *statusReport) adviseOnOtherNodes(ctx context.Context, rows []statusRow)
 	if copies := slices.Concat(slices.Collect(maps.Values(remote))...); len(copies) > 0 && wantsAll(s.names) {
 		scope := "node " + server.text("nick_identifier")
 		if len(s.managed) > 0 {
-			scope += " and those with rules"
+			scope += ", and the managed processes of all nodes"
 		}
 		c.advisef("This list shows only the processes of %s. Other nodes run %d more. "+
 			"To list them, run: supervisorctl status --nodes all", scope, len(copies))

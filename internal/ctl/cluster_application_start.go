@@ -43,16 +43,30 @@ func (c *control) startApplication(ctx context.Context, in *invocation, name str
 	default:
 		err = c.printCallResult(name+" "+in.resultPrefix, true)
 	}
+	if !hasSucceeded {
+		c.explainSequence(name, result, refusal)
+	}
+	return err
+}
+
+// explainSequence says on standard error why the start of an application has failed, and sets the exit status.
+func (c *control) explainSequence(name string, result ops.SequenceResult, refusal error) {
+	switch {
+	case len(result.Failures) == 0 && refusal == nil:
+		c.failOnStderr(exitGeneric, "%s: ERROR (no program of its start sequence is running)", name)
+		return
+	case len(result.Failures) == 0:
+		return
+	case result.Size == 1 && isFault(refusal, rpc.NotRunning):
+		return // The fault leaves no doubt about the program, so the output stays that of Supvisors.
+	}
 	for _, f := range result.Failures {
 		c.failOnStderr(exitGeneric, "%s: ERROR (the program is required, and %s)", f.Name, f.Reason)
 	}
-	switch {
-	case len(result.Failures) > 0:
-		c.advice.recordFailedStart(result.Failures[0].Name)
-	case !hasSucceeded && refusal == nil:
-		c.failOnStderr(exitGeneric, "%s: ERROR (no program of its start sequence is running)", name)
+	c.advice.recordFailedStart(result.Failures[0].Name)
+	if isFault(refusal, rpc.AlreadyStarted) {
+		c.notef("%s was partly running, so nothing was started. To start the rest, run: supervisorctl start %[1]s", name)
 	}
-	return err
 }
 
 // maySucceedDespite reports whether the result of the sequence decides the exit status. refusal is the error of the

@@ -26,8 +26,8 @@ type Location struct {
 	Doubt string `xmlrpc:"doubt"`
 	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
-	// IsRuled is true if the rules currently apply when a user starts the process. It is false during a conflict or a
-	// freeze, and without a Master.
+	// IsRuled is true if the rules currently apply when a user starts the process. It is false while the application
+	// has a conflict, while the process is frozen, and without a Master.
 	IsRuled bool `xmlrpc:"ruled,omitempty"`
 	// Forbidden lists the nodes on which the rules forbid a start, or which lack the program. Only the nodes Server and
 	// Last are checked.

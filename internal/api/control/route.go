@@ -49,6 +49,9 @@ func (o *operation) routeOf(a action, name string) route {
 		r.rejection = "meanwhile started on " + strings.Join(movedTo, ", ")
 	case isClusterWide && len(l.Running) == 1 && (o.request.IsServerArbitrary || o.isInNamedApplication(name)):
 		r.node = l.Running[0]
+	case isClusterWide && len(l.Running) > 1 && l.IsSequenced && o.isInNamedApplication(name):
+		// The cluster stops all copies, and the rules choose the node for the one copy that starts.
+		r.node, r.viaMaster = l.Running[0], a.startsProcess
 	case isClusterWide && len(l.Running) == 0 && a.startsProcess && l.Doubt == "":
 		r.viaMaster = true
 	case slices.Contains(l.Running, here):
@@ -252,6 +255,11 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 		}
 	}
 	routes = slices.DeleteFunc(routes, func(r route) bool { return o.isLeftOut(a, r.name) })
+	for i, r := range routes {
+		if o.wouldRepeatRemoteStep(a, r) {
+			routes[i] = route{name: r.name, rejection: "it has finished, and may not run on this node", isOptional: true}
+		}
+	}
 	slices.SortStableFunc(routes, func(x, y route) int { return cmp.Compare(o.sequenceOf(x), o.sequenceOf(y)) })
 	return routes, nil
 }
@@ -267,6 +275,17 @@ func (o *operation) selectsRemotely(a action, r route, hasGroup bool) bool {
 		return !hasGroup || o.request.UsesMaster || a.followsStop && o.sequenceOf(r) > 0
 	}
 	return !r.isPlain(o.node)
+}
+
+// wouldRepeatRemoteStep reports whether "start group:*" would send a finished step to another node while a part of the
+// group runs. Supervisor repeats only the steps of the connected node, and the step may restore the data of the other.
+func (o *operation) wouldRepeatRemoteStep(a action, r route) bool {
+	l := o.locations[r.name]
+	isFinishedStep := l.IsAtRest && l.StartSequence > 0
+	if !r.viaMaster || !isFinishedStep || a.followsStop || o.leavesNodeToRules(r.name) {
+		return false
+	}
+	return len(o.locations.Names(func(other Location) bool { return other.Group == l.Group && len(other.Running) > 0 })) > 0
 }
 
 func (o *operation) sequenceOf(r route) int { return o.locations[r.name].StartSequence }

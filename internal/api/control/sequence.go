@@ -23,7 +23,8 @@ func (o *operation) followsSequence(a action, word string) bool {
 	isUnordered := func(name string) bool {
 		l := o.locations[name]
 		// In a conflict, a command acts on one copy, whereas the cluster would act on all of them.
-		return !l.IsSequenced || len(l.Running) > 1 || !isAlwaysOrdered && !o.obeysRules(a, l)
+		actsOnOneCopy := len(l.Running) > 1 && (!o.isInNamedApplication(word) || o.isOnOneNode())
+		return !l.IsSequenced || actsOnOneCopy || !isAlwaysOrdered && !o.obeysRules(a, l)
 	}
 	names := o.locations.Names(func(l Location) bool { return Selects(word, shortName(l.Group, l.Name)) })
 	return word != "all" && len(names) > 0 && !slices.ContainsFunc(names, isUnordered)

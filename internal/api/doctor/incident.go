@@ -164,6 +164,8 @@ func (in *incident) assess(s Symptom) []Problem {
 		if s.Kind == SymptomMemoryLimit {
 			p.Hint = "fix the leak, or raise memory_restart"
 		}
+	case s.Kind == SymptomNotAlive && !s.IsOngoing && in.isStoppedAsUnhealthy(s.Process):
+		return nil // The symptom of the replica's last node describes it.
 	case s.Kind == SymptomNotAlive:
 		p.Severity = Error
 		p.Urgent = true
@@ -172,6 +174,7 @@ func (in *incident) assess(s Symptom) []Problem {
 		p.Hint = "supervisorctl logs " + s.Process + " may show the cause"
 		if s.IsOngoing && !in.runsElsewhere(s) {
 			p.Problem = "it was unhealthy and has been stopped: " + s.Text
+			p.Hint += "; supervisorctl start " + s.Process + " tries again"
 			p.Until = time.Time{}
 		}
 	case s.Kind == SymptomCrash && s.WasDown && in.program != nil:
@@ -188,6 +191,14 @@ func (in *incident) assess(s Symptom) []Problem {
 		p.Problem = "on " + nick(in.facts.View, s.At) + " " + p.Problem
 	}
 	return []Problem{p}
+}
+
+// isStoppedAsUnhealthy reports whether alive_action=stop keeps a replica down.
+func (in *incident) isStoppedAsUnhealthy(name string) bool {
+	p := in.facts.View.Process(process.ParseNamespec(name))
+	return p != nil && len(p.Running) == 0 && slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
+		return at.Info.Replica.UnhealthyStop != ""
+	})
 }
 
 // runsElsewhere reports whether the cluster has started a managed process on a node other than the symptom's.

@@ -114,7 +114,7 @@ func (in *incident) adviseMove(p *Problem) {
 		return
 	}
 	p.Hint += "; if its host may be at fault, set restart_limit=3/600 so that it moves to another node, " +
-		"and retry_fatal=60 so that it is retried if it fails on all"
+		"and retry_fatal=60 so that it is retried if it fails on all nodes"
 }
 
 // servingCount returns how many of the desired replicas serve well, or have a surplus copy that stands in for them.

@@ -26,6 +26,8 @@ const SequenceResultMethod = "ops.get_sequence_result"
 type SequenceResult struct {
 	// Failures lists the required processes that are neither ready nor finished, in start order.
 	Failures []SequenceFailure `xmlrpc:"failures"`
+	// Size is the number of processes in the sequence.
+	Size int `xmlrpc:"size"`
 	// IsUp is true if any process of the sequence is starting or running.
 	IsUp bool `xmlrpc:"up"`
 	// IsFinished is true if all processes of the sequence have exited as expected.

@@ -66,8 +66,8 @@ type ProcessLocation struct {
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
 	// NeedsPlacement is true if the process has no last node, and a restart must leave its node to the rules.
 	NeedsPlacement bool `xmlrpc:"unplaced,omitempty"`
-	// IsRuled is true if the rules currently apply when a user starts the process. It is false during a conflict or a
-	// freeze, and without a Master.
+	// IsRuled is true if the rules currently apply when a user starts the process. It is false while the application
+	// has a conflict, while the process is frozen, and without a Master.
 	IsRuled bool `xmlrpc:"ruled,omitempty"`
 	// Forbidden lists the nodes on which the rules forbid a start, or which lack the program. Only the nodes in the
 	// fields Node and Last are checked.

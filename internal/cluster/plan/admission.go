@@ -77,8 +77,6 @@ func (s *scope) findWhyNotMissing(e *entry) Reason {
 	switch {
 	case e.isUp() || e.Phase == PhaseRestarting:
 		return Running
-	case e.Phase == PhaseStopping:
-		return StillStopping
 	case e.IsDisabled:
 		return Disabled
 	case e.IsManualTask && e.ticket.Kind != Restored:

@@ -190,6 +190,9 @@ func (s *scope) judgeTicket(e *entry, before *predecessors) Verdict {
 	switch {
 	case e.isUp():
 		return Verdict{Act: Follow, Reason: Running}
+	case e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic():
+		// A daemon that was killed stops the processes that it has left behind, while the cold start begins.
+		return waitFor(StillStopping, nil)
 	case e.Phase == PhaseStopping:
 		return withdraw(StillStopping)
 	case e.isBlockedByFreeze():

@@ -16,6 +16,20 @@ func TestSequenceKeepsItsOrder(t *testing.T) {
 	w.want(t, web, outcome{Wait, AwaitsEarlier, db})
 }
 
+func TestColdStartWaitsForLeftoverToStop(t *testing.T) {
+	for _, kind := range []Kind{Returned, Sequence} {
+		w := newWorld()
+		db, web := w.service("shop:db", 1), w.service("shop:web", 2)
+		db.Phase = PhaseStopping
+		w.issue(db, kind)
+		w.issue(web, kind)
+		w.want(t, db, outcome{act: Wait, reason: StillStopping})
+		w.want(t, web, outcome{Wait, AwaitsEarlier, db})
+		db.Phase = PhaseStopped
+		w.want(t, db, starts)
+	}
+}
+
 func TestUserStopWithdrawsTicket(t *testing.T) {
 	for kind := range kinds {
 		w := newWorld()

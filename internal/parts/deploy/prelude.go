@@ -46,7 +46,7 @@ func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *open
 			return errors.New(strings.Join(limitLines(lines), "\n"))
 		}
 		if len(response.Started) > 0 {
-			trial.AddNote("before the later programs, the Master started " + listNames(response.Started))
+			trial.AddNote("the Master started " + listNames(response.Started) + " before the later programs")
 		}
 	}
 	return nil

@@ -55,19 +55,15 @@ all_see() { for n in 1 2; do sv "$n" sstatus "erp:$1" | grep -qw "$2" || return 
 prepare() {
 	chmod +x "$d/bin/db"
 	rm -f "$d/flags/bad-migration"
-	[ "$1" != failed ] || touch "$d/flags/bad-migration"
-	must 0 sv 1 restart_application CONFIG erp
+	local status=0
+	[ "$1" != failed ] || { touch "$d/flags/bad-migration" && status=1; }
+	must $status sv 1 restart_application CONFIG erp
 	[[ $1 =~ running|failed ]] || must 0 sv 1 stop_process erp:ui
 	[[ $1 == running ]] || await "ui does not stop" all_see ui STOPPED
 	[[ $1 != spread ]] || must 0 sv 2 start erp:ui
 	[[ $1 =~ finished|failed ]] || await "ui does not run" all_see ui RUNNING
 	rm "$d/flags/migrated"
 }
-
-# restart_application succeeds as in Supvisors, so a terminal gets a warning.
-prepare failed
-said=$(on_terminal "$SUPERVISORCTL" -s "http://127.0.0.1:$((port + 1))" -u ops -p case-password restart_application CONFIG erp)
-[[ $said == *"a required program of erp has not started"* ]] || wrong "restart_application does not warn: $said"
 
 # Each row has the state before, the part that is broken, a pattern for the report, and the front end.
 while read -ru 3 before broken report front_end; do
@@ -118,6 +114,7 @@ spread   migrate   program.erp:migrate          sv 1 restart --nodes all erp:*
 spread   migrate   program.erp:migrate          sv 1 restart --nodes all erp:* unknown
 running  db        db:.ERROR..file.is.not.exec  sv 2 restart erp:*
 running  migrate   program.erp:migrate          operation restart erp:*
+running  migrate   erp:migrate:.ERROR           sv 1 restart_application CONFIG erp
 failed   migrate   program.erp:migrate          sv 1 start_process CONFIG erp:*
 failed   migrate   program.erp:migrate          button start_application erp
 failed   migrate   program.erp:migrate          button start_group erp n1

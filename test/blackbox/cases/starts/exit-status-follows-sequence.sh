@@ -12,7 +12,7 @@ cluster
 ends_with 0 '^batch started: True$' at 1 start_application CONFIG batch
 ends_with 0 '^batch restarted: True$' at 1 restart_application CONFIG batch
 touch "$d/report.fails"
-ends_with 1 'batch:report: ERROR' at 1 start_application CONFIG batch
+ends_with 1 NOT_RUNNING at 1 start_application CONFIG batch
 
 hold migrate
 submit first 1 start_application CONFIG shop

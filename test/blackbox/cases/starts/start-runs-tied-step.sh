@@ -1,6 +1,6 @@
 #!/bin/bash
 # The database was stopped when its host rebooted, so its mount has lapsed. A plain "start" on that host must run the mount
-# first. If the mount fails, the command must fail and name it.
+# first. If the mount fails, the command must fail and name it. "start GROUP:*" on another node must not repeat the mount.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../starts.bash"
 port=43680 nodes=2
@@ -16,6 +16,8 @@ reboot() {
 }
 cluster
 await_running store:db
+soon sees 1 EXITED store:mount || untried "the mount does not end"
+ends_with 0 'store:mount: skipped' at 1 start 'store:*'
 
 reboot
 ends_with 0 '^store:db: started$' at 2 start store:db
