@@ -13,7 +13,8 @@ type SequenceProgress struct {
 	// IsUnderWay is true until every start of the sequence has ended or waits for others. The remaining fields are not
 	// final before that.
 	IsUnderWay bool
-	// Failures lists the required processes that are neither ready nor finished, in start order.
+	// Failures lists the required processes that have failed, in start order. If none has failed, it lists those
+	// that are down for another reason.
 	Failures []SequenceOutcome
 	// Size is the number of processes in the sequence.
 	Size int
@@ -40,6 +41,11 @@ func (v *View) SequenceProgress(app *ApplicationView) SequenceProgress {
 		if p.Rules.Required && p.State != process.Running && !p.HasFinished() {
 			progress.Failures = append(progress.Failures, decided.describeFailure(p))
 		}
+	}
+	// A failure is the cause of the halts, which would only bury it.
+	isFailed := func(o SequenceOutcome) bool { return o.Status == SequenceFailed }
+	if causes := matching(progress.Failures, isFailed); len(causes) > 0 {
+		progress.Failures = causes
 	}
 	return progress
 }

@@ -55,8 +55,8 @@ func (c *control) explainSequence(name string, result ops.SequenceResult, refusa
 	case len(result.Failures) == 0 && refusal == nil:
 		c.failOnStderr(exitGeneric, "%s: ERROR (no program of its start sequence is running)", name)
 		return
-	case len(result.Failures) == 0:
-		return
+	case len(result.Failures) == 0, isFault(refusal, rpc.BadSupvisorsState):
+		return // The fault is the whole reason.
 	case result.Size == 1 && isFault(refusal, rpc.NotRunning):
 		return // The fault leaves no doubt about the program, so the output stays that of Supvisors.
 	}

@@ -271,6 +271,8 @@ func (o *operation) selectsRemotely(a action, r route, hasGroup bool) bool {
 	switch {
 	case o.isInNamedApplication(r.name) && !o.isOnOneNode():
 		return true
+	case o.wouldRepeatRemoteStep(a, r):
+		return false
 	case r.viaMaster:
 		return !hasGroup || o.request.UsesMaster || a.followsStop && o.sequenceOf(r) > 0
 	}

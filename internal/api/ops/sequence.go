@@ -24,7 +24,8 @@ const SequenceResultMethod = "ops.get_sequence_result"
 
 // SequenceResult says how the start sequence of an application has ended.
 type SequenceResult struct {
-	// Failures lists the required processes that are neither ready nor finished, in start order.
+	// Failures lists the required processes that have failed, in start order. If none has failed, it lists those
+	// that are down for another reason.
 	Failures []SequenceFailure `xmlrpc:"failures"`
 	// Size is the number of processes in the sequence.
 	Size int `xmlrpc:"size"`

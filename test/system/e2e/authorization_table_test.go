@@ -33,6 +33,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.get_strategies", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
 		"supvisors.get_all_applications_info", "supvisors.get_all_process_info", "supvisors.get_conflicts",
 		"supvisors.get_all_local_process_info", "supvisors.get_all_inner_process_info", "supvisors.get_process_reasons",
+		"supvisors.get_inner_process_info",
 		"ops.start", "ops.stop", "ops.restart", "ops.progress",
 		"ops.info", "ops.on", "ops.status", "ops.logs", "ops.history", "ops.crashes", "ops.doctor", "ops.services",
 		"ops.releases", "ops.owners", "ops.voters", "ops.locate", "ops.getJobs", "ops.apps", "ops.replicas")
@@ -44,7 +45,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.get_core_identifiers", "supvisors.get_instance_reasons", "supvisors.get_network_info",
 		"supvisors.get_logger_levels", "supvisors.get_rules_problems", "supvisors.get_statistics_status",
 		"supvisors.get_application_info", "supvisors.get_application_rules", "supvisors.get_process_info",
-		"supvisors.get_process_rules", "supvisors.get_local_process_info", "supvisors.get_inner_process_info",
+		"supvisors.get_process_rules", "supvisors.get_local_process_info",
 		"supvisors.test_start_application", "supvisors.test_start_process",
 		"ops.why", "ops.crash", "ops.config_files", "ops.config_section", "ops.fleet", "ops.getBeginningProcesses",
 		"ops.getStaleProcesses", "ops.rollout", "ops.rollout_output", "ops.get_sequence_result")

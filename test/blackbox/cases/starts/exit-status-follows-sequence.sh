@@ -25,6 +25,6 @@ has_succeeded first && has_succeeded second || wrong "a complete start has faile
 ends_with 0 ALREADY_STARTED at 2 start_application CONFIG shop
 
 touch "$d/migrate.fails"
-ends_with 1 'shop:migrate: ERROR.*code 1.*shop:web: ERROR' at 2 restart_application CONFIG shop
+ends_with 1 'shop:migrate: ERROR.*code 1' at 2 restart_application CONFIG shop
 ends_with 1 'shop:migrate: ERROR' at 1 start_application CONFIG shop
 right "each exit status has told the result of the sequence"

@@ -36,6 +36,7 @@ ends_with 0 stopped at 2 stop shop:db
 soon sees 2 STOPPED shop:db || timed_out "the stop is not seen: $(events)"
 ends_with 0 'placed it on n1' at 2 restart shop:db
 
+ends_with 0 stopped at 2 stop shop:export
 ends_with 0 drained at 1 drain n2
 ends_with 0 stopped at 2 stop shop:web
 soon sees 2 STOPPED shop:web || timed_out "the stop is not seen: $(events)"

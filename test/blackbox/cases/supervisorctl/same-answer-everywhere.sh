@@ -52,8 +52,8 @@ from() {
 normalize() { sed -E '/^status [0-9]+$/!s/\b[0-9][0-9.:]*//g' | tr -s ' '; }
 
 # Each row has a command, a word that its answer must have, and a sed script that prints the lines to compare. With a login,
-# each line of a crash report begins with its node.
-readers=('status|RUNNING|p' 'why|Next:|1p;$p' 'logs|ready|p' 'history|SIGKILL|/SIGKILL/p;$p' 'crashes|SIGKILL|p' 'crash|SIGKILL|s/^n2 //;1,2p;$p')
+# each line of a crash report begins with its node. A node does not name itself in the status of a replica.
+readers=('status|RUNNING|s/ (on n2)//;p' 'why|Next:|1p;$p' 'logs|ready|p' 'history|SIGKILL|/SIGKILL/p;$p' 'crashes|SIGKILL|p' 'crash|SIGKILL|s/^n2 //;1,2p;$p')
 agree() {
 	local place answer first=
 	for place in n2 n1 laptop; do
