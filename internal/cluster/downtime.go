@@ -24,6 +24,8 @@ type downtime struct {
 	RemovedFrom string `json:"removed_from,omitempty"`
 	// ForgottenBy is the identifier of the node of the forgotten run. Releases up to 0.5 do not save it.
 	ForgottenBy string `json:"forgotten_by,omitempty"`
+	// WasStopped is true if a user had stopped the forgotten run, so that it did not end with its node.
+	WasStopped bool `json:"was_stopped,omitempty"`
 	// Args holds the extra arguments of the forgotten run.
 	Args string `json:"args,omitempty"`
 	// PredecessorsAtFailure is nil unless the local node has seen the process fail as a step; see prematuresteps.go.
@@ -42,6 +44,7 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 		if p.downtime.IsRunForgotten && info.Change > p.changeCount() {
 			p.downtime.IsRunForgotten = false
 			p.downtime.ForgottenBy = ""
+			p.downtime.WasStopped = false
 		}
 		if old != nil && old.State.IsRunning() && info.crashed() {
 			c.noteStepFailure(p)
@@ -55,6 +58,7 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 	case !p.downtime.IsRunForgotten && !neverStarted(old) && old == c.latestInfo(p) && !old.isClusterStop():
 		p.downtime.IsRunForgotten = true
 		p.downtime.ForgottenBy = n.id.Identifier
+		p.downtime.WasStopped = c.isStoppedByUser(p)
 		p.downtime.Args = old.ExtraArgs
 		if info == nil {
 			p.downtime.RemovedFrom = n.id.Identifier

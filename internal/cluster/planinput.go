@@ -343,7 +343,7 @@ func (p *proc) describePhase(last *ProcessInfo) plan.Phase {
 		return plan.PhaseStopping
 	case !p.isDown():
 		return plan.PhaseRestarting
-	case p.downtime.IsRunForgotten && p.downtime.RemovedFrom != "":
+	case p.downtime.IsRunForgotten && (p.downtime.RemovedFrom != "" || p.downtime.WasStopped):
 		return plan.PhaseStopped
 	case p.downtime.IsRunForgotten:
 		return plan.PhaseForgotten
