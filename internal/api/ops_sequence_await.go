@@ -42,7 +42,7 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 // awaitSequence returns the final progress of the start sequence of an application.
 func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.SequenceProgress, error) {
 	progress, err := readSequenceProgress(o.view(), name)
-	if err != nil {
+	if err != nil || isSequenceFinal(progress) {
 		return progress, err
 	}
 	watch := o.scheduler.Watch(1)
@@ -59,12 +59,10 @@ func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.Se
 		case view := <-watch.C:
 			progress, err = readSequenceProgress(view, name)
 			switch {
-			case err != nil:
+			case err != nil || isSequenceFinal(progress):
 				return progress, err
 			case progress.IsUnderWay:
 				expired = nil
-			case len(progress.Failures) == 0 || progress.Failures[0].Status == cluster.SequenceFailed:
-				return progress, nil
 			case expired == nil:
 				delay, cancel := transit.WithTimeout(context.WithoutCancel(ctx), reportDelay)
 				defer cancel()
@@ -72,6 +70,11 @@ func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.Se
 			}
 		}
 	}
+}
+
+// isSequenceFinal reports whether a sequence has ended with a result that no late report can change.
+func isSequenceFinal(p cluster.SequenceProgress) bool {
+	return !p.IsUnderWay && (len(p.Failures) == 0 || p.Failures[0].Status == cluster.SequenceFailed)
 }
 
 func readSequenceProgress(view *cluster.View, name string) (cluster.SequenceProgress, error) {

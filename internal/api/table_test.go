@@ -92,7 +92,7 @@ func TestNamesAndSignatures(t *testing.T) {
 	for _, name := range []string{"supervisor.reloadGroup", "supvisors.get_rules_problems",
 		"supvisors.get_process_reasons", "supvisors.getState",
 		"supvisors.get_instance_reasons", "supvisors.forget_instance", "supvisors.reread_rules", "ops.run_sequence",
-		"ops.get_sequence_result", "ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // Supervisor lacks these.
+		"ops.getSequenceResult", "ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // Supervisor lacks these.
 		want[name] = true
 	}
 	for name, signature := range signatures {
@@ -217,7 +217,7 @@ var rowFaults = map[string]string{
 	"ops.run_sequence": "INCORRECT_PARAMETERS: the option verb must be start, stop or restart",
 	"ops.updateGroup":  "BAD_NAME: x",
 
-	"ops.get_sequence_result": "BAD_NAME: x",
+	"ops.getSequenceResult": "BAD_NAME: x",
 
 	"system.methodHelp":      "SIGNATURE_UNSUPPORTED",
 	"system.methodSignature": "SIGNATURE_UNSUPPORTED",

@@ -70,7 +70,7 @@ func splitRuns(text string) []string {
 // probes lists the methods that the client tries with any arguments, and that Supervisor lacks.
 var probes = []string{
 	"ops.replicas", "ops.start", "ops.stop", "ops.restart", "ops.progress", "ops.apps", "ops.why",
-	"ops.get_sequence_result",
+	"ops.getSequenceResult",
 }
 
 // unrecorded lists the calls that transcripts omit: the version checks, and the methods that the original

@@ -20,7 +20,7 @@ type SequenceRequest struct {
 }
 
 // SequenceResultMethod takes the name of an application, and returns a [SequenceResult] when its start sequence has ended.
-const SequenceResultMethod = "ops.get_sequence_result"
+const SequenceResultMethod = "ops.getSequenceResult"
 
 // SequenceResult says how the start sequence of an application has ended.
 type SequenceResult struct {

@@ -86,8 +86,8 @@ var traits = map[string]Traits{
 	"ops.progress": {IsReadOnly: true, UsesXML: true, Scope: ScopeOpen},
 
 	// The start and stop sequences of managed applications.
-	"ops.run_sequence":        {UsesXML: true, Scope: ScopeHandler},
-	"ops.get_sequence_result": {IsReadOnly: true, UsesXML: true},
+	"ops.run_sequence":      {UsesXML: true, Scope: ScopeHandler},
+	"ops.getSequenceResult": {IsReadOnly: true, UsesXML: true},
 
 	// Diagnosis.
 	"ops.crash":       {IsReadOnly: true},
