@@ -334,6 +334,10 @@ type Order struct {
 	Assignment *Assignment `json:"assignment,omitempty"`
 	// Succession is set if a restart or a move stops a replica with a domain. Earlier releases ignore it.
 	Succession Succession `json:"succession,omitempty"`
+	// Stop is the record of the user's stop that the order carries out, if another node is starting the process. The
+	// order may arrive before the sender's records, and the end of the process must not let that node continue a
+	// sequence which the user has withdrawn. Releases up to 0.5 ignore it.
+	Stop *Record `json:"stop,omitempty"`
 }
 
 // Cause describes why a process is started or stopped, and which client requested that.

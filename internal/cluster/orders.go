@@ -109,6 +109,7 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 	case AddReplica, StopReplica, RemoveReplica:
 		c.replicas.acceptReplicaOrder(o)
 	case StopProcess:
+		c.mergeOrderedStop(o)
 		if p := c.find(o.Namespec); p != nil {
 			p.isStoppingForRestart = o.Again && slices.Contains(p.running, c.self)
 		}

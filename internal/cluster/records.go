@@ -112,6 +112,14 @@ func (c *Core) mergePeerRecords(from *node, list []Record) {
 	}
 }
 
+// mergeOrderedStop stores the record that came with an order. If the record is new, the local node publishes it too, so
+// that every peer learns of the user's stop before it sees the process end.
+func (c *Core) mergeOrderedStop(o Order) {
+	if o.Stop != nil && c.storeRecord(*o.Stop) {
+		c.records.unshared = append(c.records.unshared, *o.Stop)
+	}
+}
+
 // storeRecord keeps a record unless a later one is known, and reports whether it did.
 func (c *Core) storeRecord(r Record) bool {
 	s := &c.records

@@ -252,13 +252,17 @@ func (c *Core) orderStop(s *stop) {
 	if !c.acquireOrderSlot(&s.delivery) {
 		return
 	}
-	c.sendOrder(s.node, Order{
+	o := Order{
 		Action:   StopProcess,
 		Namespec: s.proc.ns,
 		Again:    s.proc.isAboutToRestart(),
 		Until:    c.self.monotonicAt(s.deadline),
 		Cause:    s.cause,
-	})
+	}
+	if c.isStoppedByUser(s.proc) && c.hasPeerTicket(s.proc, isAnyTicket) {
+		o.Stop = new(c.findStopRecord(s.proc))
+	}
+	c.sendOrder(s.node, o)
 }
 
 // isAboutToRestart reports whether the local node starts the process again once it has stopped.
