@@ -124,8 +124,8 @@ func (c *Core) mergeReportedRecords(from *node, list []Record) {
 }
 
 // hasMissedStop reports whether the local copy of a process was started after a user's stop, by a node that did not
-// know of that stop. Without restore_state, the local node cannot tell: it may have forgotten a later start. A wait_exit
-// program is left to finish.
+// know of that stop. The result is false without restore_state, because the local node may then have forgotten a
+// later start. It is also false for a wait_exit program, so that the program can finish.
 func (c *Core) hasMissedStop(p *proc, info *ProcessInfo) bool {
 	isAutomatic := info.Origin == OriginCluster || info.Origin == OriginNode
 	if !c.cfg.RestoresState || !isAutomatic || p.rules.WaitExit {

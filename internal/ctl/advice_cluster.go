@@ -100,7 +100,7 @@ func (s *statusReport) adviseOnOtherNodes(ctx context.Context, rows []statusRow)
 	}
 }
 
-// adviseOnAll tells a user at a terminal that the name "all" did not select the processes of other nodes.
+// adviseOnAll prints a hint on a terminal that the name "all" selects only the processes of the connected node.
 func adviseOnAll(ctx context.Context, c *control, in *invocation) {
 	if !isTerminal(c.out) || !slices.Contains(in.names, "all") || in.text("nodes") != "" || c.cluster() != nil {
 		return

@@ -25,7 +25,8 @@ func rereadRules(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// adviseApply tells a user of sets that reread_rules reads only the nodes' copies, and that edited files need apply.
+// adviseApply prints a hint after reread_rules if any node has a set. That command reads only each node's copy of the
+// set, so the user must run apply to load files that were edited.
 func adviseApply(ctx context.Context, c *control, _ *invocation) {
 	fleet, _ := fetch[ops.FleetStatus](ctx, c, "ops.fleet") // After an error, there is no advice.
 	if slices.ContainsFunc(fleet.Nodes, func(n ops.NodeSet) bool { return n.Sum != "" }) {

@@ -299,8 +299,8 @@ func (n *Node) Locked(applications []string) {
 // files.
 func (n *Node) SetRules(set *rules.Set) { n.inbox.put(cluster.LocalRules{Rules: set}) }
 
-// SetVoters tells the cluster the nicks of the nodes whose majority grants leases. The caller must not modify the
-// slice.
+// SetVoters passes the nicks of the voters to the cluster core. A lease needs a majority of these nodes. The caller
+// must not modify the slice.
 func (n *Node) SetVoters(nicks []string) { n.inbox.put(cluster.LocalVoters{Nicks: nicks}) }
 
 // SetRollouts notifies the cluster of the processes and nodes that active roll-outs affect.

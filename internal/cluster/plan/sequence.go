@@ -113,7 +113,7 @@ func (b *predecessors) checkOrder(e *entry) Verdict {
 	if e.traits.lane == coldLane {
 		blocker = cmp.Or(b.preparation, blocker)
 	}
-	switch e.traits.patience {
+	switch e.traits.waitPolicy {
 	case awaitsNothing:
 	case awaitsRequiredSteps:
 		blocker = cmp.Or(b.requiredStep, blocker)

@@ -82,14 +82,14 @@ const (
 	startsAll
 )
 
-// A patience says whether a ticket waits for earlier processes of its application that were started without a ticket,
-// for example by autostart. It does not affect the wait for earlier tickets.
-type patience int
+// A waitPolicy says whether a ticket waits for earlier processes of its application that were started without a
+// ticket, for example by autostart. It does not affect the wait for earlier tickets.
+type waitPolicy int
 
 const (
-	awaitsNothing       patience = iota
-	awaitsRequiredSteps          // The ticket waits for required steps that are running.
-	awaitsAll                    // The ticket waits for all steps that are running, and all processes that are starting.
+	awaitsNothing       waitPolicy = iota
+	awaitsRequiredSteps            // The ticket waits for required steps that are running.
+	awaitsAll                      // The ticket waits for all running steps and all starting processes.
 )
 
 // A halt says which required earlier processes end a ticket if they are down.
@@ -104,10 +104,10 @@ const (
 
 // traits describes one Kind.
 type traits struct {
-	lane     lane
-	force    force
-	patience patience
-	halt     halt
+	lane       lane
+	force      force
+	waitPolicy waitPolicy
+	halt       halt
 	// restores is true if the ticket may follow the loss of a node, and so may cause steps to run again.
 	restores bool
 	// moves is true if the ticket may take an application without a start_sequence to another host.
@@ -117,23 +117,23 @@ type traits struct {
 }
 
 var kinds = map[Kind]traits{
-	Returned: {lane: coldLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing, restores: true},
-	Restored: {lane: coldLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing, restores: true},
-	Created:  {lane: updateLane, force: startsMissing, patience: awaitsAll, halt: haltsAtMissing},
-	Sequence: {lane: coldLane, force: retriesServices, patience: awaitsAll, halt: haltsAtSteps, restores: true},
+	Returned: {lane: coldLane, force: startsMissing, waitPolicy: awaitsAll, halt: haltsAtMissing, restores: true},
+	Restored: {lane: coldLane, force: startsMissing, waitPolicy: awaitsAll, halt: haltsAtMissing, restores: true},
+	Created:  {lane: updateLane, force: startsMissing, waitPolicy: awaitsAll, halt: haltsAtMissing},
+	Sequence: {lane: coldLane, force: retriesServices, waitPolicy: awaitsAll, halt: haltsAtSteps, restores: true},
 	Rebuild: {
-		lane: repairLane, force: retriesServices, patience: awaitsAll, halt: haltsAtSteps, restores: true, moves: true,
+		lane: repairLane, force: retriesServices, waitPolicy: awaitsAll, halt: haltsAtSteps, restores: true, moves: true,
 	},
-	Deferred: {lane: updateLane, force: startsAll, patience: awaitsAll, restores: true, moves: true},
-	Step:     {lane: promptLane, force: startsAll, patience: awaitsRequiredSteps, runsSteps: true},
-	Failover: {lane: repairLane, force: startsAll, patience: awaitsRequiredSteps, restores: true, moves: true},
-	Drain:    {lane: repairLane, force: startsAll, patience: awaitsRequiredSteps, restores: true, moves: true},
-	Rollout:  {lane: updateLane, force: retriesSteps, patience: awaitsAll},
-	Single:   {lane: promptLane, force: startsAll, patience: awaitsNothing},
-	Group:    {lane: promptLane, force: startsAll, patience: awaitsAll},
-	Complete: {lane: promptLane, force: retriesSteps, patience: awaitsAll, halt: haltsAtFailures, runsSteps: true},
-	Whole:    {lane: queueLane, force: startsAll, patience: awaitsAll, runsSteps: true},
-	Rerun:    {lane: coldLane, force: startsAll, patience: awaitsAll, runsSteps: true},
+	Deferred: {lane: updateLane, force: startsAll, waitPolicy: awaitsAll, restores: true, moves: true},
+	Step:     {lane: promptLane, force: startsAll, waitPolicy: awaitsRequiredSteps, runsSteps: true},
+	Failover: {lane: repairLane, force: startsAll, waitPolicy: awaitsRequiredSteps, restores: true, moves: true},
+	Drain:    {lane: repairLane, force: startsAll, waitPolicy: awaitsRequiredSteps, restores: true, moves: true},
+	Rollout:  {lane: updateLane, force: retriesSteps, waitPolicy: awaitsAll},
+	Single:   {lane: promptLane, force: startsAll, waitPolicy: awaitsNothing},
+	Group:    {lane: promptLane, force: startsAll, waitPolicy: awaitsAll},
+	Complete: {lane: promptLane, force: retriesSteps, waitPolicy: awaitsAll, halt: haltsAtFailures, runsSteps: true},
+	Whole:    {lane: queueLane, force: startsAll, waitPolicy: awaitsAll, runsSteps: true},
+	Rerun:    {lane: coldLane, force: startsAll, waitPolicy: awaitsAll, runsSteps: true},
 }
 
 // traits returns the traits of the ticket's kind, as its flags change them.
@@ -142,13 +142,13 @@ func (t *Ticket) traits() traits {
 	if t.IsRepair {
 		result.lane = repairLane
 	}
-	if t.IsResumed && result.patience == awaitsAll {
+	if t.IsResumed && result.waitPolicy == awaitsAll {
 		result.halt = max(result.halt, haltsAtFailures)
 	}
 	if t.IsRetry || t.IsInterrupted {
 		// The ticket has had its turn, so neither its own failure nor the state of earlier processes ends it.
 		result.force = startsAll
-		result.patience = awaitsNothing
+		result.waitPolicy = awaitsNothing
 		result.halt = neverHalts
 		result.restores = true
 	}
