@@ -193,6 +193,7 @@ func New(cfg Config) (*Node, error) {
 		seq = n.core.Report().Seq
 		extraPeers = cfg.Saved.Peers
 		n.cfg.Gossip.InitialAddr = cfg.Saved.InitialAddr
+		n.cfg.Gossip.WasReached = cfg.Saved.Addr == cfg.Gossip.Advertise && len(cfg.Saved.Peers) > 0
 	}
 	n.view.Store(n.core.View())
 	if cfg.Core.IsStandalone {

@@ -28,7 +28,9 @@ type Saved struct {
 	// InitialAddr is the address under which memberlist knows this node, even if the node's address has changed
 	// since.
 	InitialAddr netip.AddrPort `json:"home,omitzero"`
-	Core        cluster.Saved  `json:"core"`
+	// Addr is the address that the node advertises. Earlier releases do not save it.
+	Addr netip.AddrPort `json:"address,omitzero"`
+	Core cluster.Saved  `json:"core"`
 	// Orders lists the orders that were issued but not yet sent.
 	Orders []cluster.Order `json:"orders,omitempty"`
 	// Availability is the value from SetAvailability if a user's drain overrides it. Otherwise it is nil, and
@@ -50,7 +52,7 @@ func (n *Node) EndStreams() {
 func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 	err = n.runOnDriver(ctx, func(driverCtx context.Context) {
 		if s := n.membership.Load(); s != nil {
-			saved.InitialAddr = s.members.InitialAddr()
+			saved.InitialAddr, saved.Addr = s.members.InitialAddr(), s.members.CurrentAddr()
 			for _, m := range s.members.Members() {
 				if m.Joined {
 					saved.Peers = append(saved.Peers, gossip.Peer{Name: m.Name, Addr: m.Addr})

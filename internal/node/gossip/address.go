@@ -1,10 +1,12 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -47,27 +49,28 @@ func lookup(ctx context.Context, host string) ([]netip.Addr, error) {
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-// ResolveAdvertise returns the address that this node advertises to its peers. The name is the node's
-// "host:port", and bound is the address of its listener. The first of these rules that applies selects the IP
-// address:
+// ResolveAdvertise returns the address that this node advertises when it starts. The name is the node's "host:port",
+// and bound is the address of its listener. The port is taken from name.
 //
-//   - If the listener is bound to a specific address (not 0.0.0.0 or [::]), that address is used.
-//   - Otherwise the host in name is resolved, and IPv4 is preferred to IPv6. A loopback result is accepted if
-//     the host is "localhost" or a literal loopback address.
-//   - If the host does not resolve, or resolves to loopback only (127.0.1.1 in many /etc/hosts files), the
-//     first address of a network interface is used.
-//
-// The port is taken from name. Only ctx limits the duration of the DNS lookup.
-func ResolveAdvertise(ctx context.Context, name string, bound net.Addr) (netip.AddrPort, error) {
-	ifs, err := net.InterfaceAddrs()
-	if err != nil {
-		ifs = nil
+// A configured IP address is used as it is: the one that the listener is bound to, or else the one in name. Otherwise
+// the result is a guess, which a [HostWatcher] corrects if no peer reaches it. A host without any address gets the
+// loopback address.
+func ResolveAdvertise(ctx context.Context, name string, bound net.Addr, peers []Peer) (netip.AddrPort, error) {
+	var literals []netip.Addr
+	for _, p := range peers {
+		// Resolving the names of the peers could delay the start of the local programs.
+		if addr, err := netip.ParseAddrPort(p.Addr); err == nil && p.Name != name {
+			literals = append(literals, addr.Addr().Unmap())
+		}
 	}
-	return resolveAdvertise(ctx, name, bound, ifs, lookup)
+	return resolveAdvertise(name, bound, func() HostAddresses {
+		// If the interfaces cannot be listed, the name may still resolve.
+		h, _ := lookupHostAddresses(ctx, name, literals)
+		return h
+	})
 }
 
-func resolveAdvertise(ctx context.Context, name string, bound net.Addr, ifs []net.Addr,
-	lookup func(context.Context, string) ([]netip.Addr, error)) (netip.AddrPort, error) {
+func resolveAdvertise(name string, bound net.Addr, lookUpHost func() HostAddresses) (netip.AddrPort, error) {
 	host, port, err := net.SplitHostPort(name)
 	if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("the address of this node is not a valid HOST:PORT: %w", err)
@@ -82,47 +85,11 @@ func resolveAdvertise(ctx context.Context, name string, bound net.Addr, ifs []ne
 	if ip, err := netip.ParseAddr(host); err == nil && !ip.IsUnspecified() {
 		return netip.AddrPortFrom(ip.Unmap(), uint16(n)), nil
 	}
-	found, err := lookup(ctx, host)
-	best := bestAddr(found)
-	if !best.IsValid() || best.IsLoopback() && host != "localhost" {
-		if ip := bestAddr(prefixAddrs(ifs)); ip.IsValid() && !ip.IsLoopback() {
-			best = ip
-		}
+	h := lookUpHost()
+	var ip netip.Addr
+	if host != "localhost" {
+		ip = h.choose(advertisement{})
 	}
-	if !best.IsValid() {
-		return netip.AddrPort{}, fmt.Errorf("cannot resolve the address of node %s: %w", name, err)
-	}
-	return netip.AddrPortFrom(best, uint16(n)), nil
-}
-
-// bestAddr prefers non-loopback addresses, and then IPv4. It returns the zero Addr if no address is usable.
-func bestAddr(addrs []netip.Addr) (best netip.Addr) {
-	rank := func(ip netip.Addr) (r int) {
-		if !ip.IsValid() || ip.IsUnspecified() || ip.IsMulticast() || ip.IsLinkLocalUnicast() {
-			return 0
-		}
-		if !ip.IsLoopback() {
-			r += 2
-		}
-		if ip.Is4() {
-			r++
-		}
-		return 1 + r
-	}
-	for _, ip := range addrs {
-		ip = ip.Unmap()
-		if rank(ip) > rank(best) {
-			best = ip
-		}
-	}
-	return best
-}
-
-func prefixAddrs(ifs []net.Addr) (ips []netip.Addr) {
-	for _, a := range ifs {
-		if p, err := netip.ParsePrefix(a.String()); err == nil {
-			ips = append(ips, p.Addr())
-		}
-	}
-	return ips
+	namedLoopback := bestAddr(slices.DeleteFunc(h.Resolved, func(ip netip.Addr) bool { return !ip.IsLoopback() }))
+	return netip.AddrPortFrom(cmp.Or(ip, namedLoopback, netip.AddrFrom4([4]byte{127, 0, 0, 1})), uint16(n)), nil
 }

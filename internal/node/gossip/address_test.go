@@ -1,8 +1,6 @@
 package gossip
 
 import (
-	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"strings"
@@ -18,20 +16,10 @@ func TestResolveAdvertise(t *testing.T) {
 		"debian":    {"127.0.1.1"},
 		"nowhere":   {"0.0.0.0"},
 	}
-	lookup := func(_ context.Context, host string) (ips []netip.Addr, err error) {
-		for _, s := range names[host] {
-			ips = append(ips, netip.MustParseAddr(s))
-		}
-		if ips == nil {
-			return nil, errors.New("no such host")
-		}
-		return ips, nil
-	}
-	eth := []net.Addr{cidr("127.0.0.1/8"), cidr("::1/128"), cidr("fe80::2/64"), cidr("192.0.2.99/24")}
-	lo := eth[:2]
+	const eth, lo = "127.0.0.1 ::1 fe80::2 192.0.2.99", "127.0.0.1 ::1"
 	for _, c := range []struct {
 		name, bound string
-		ifs         []net.Addr
+		ifs         string
 		want        string
 	}{
 		{"far:9001", "[::]:9001", eth, "192.0.2.7:9001"},
@@ -48,13 +36,16 @@ func TestResolveAdvertise(t *testing.T) {
 		{"debian:9001", "[::]:9001", lo, "127.0.1.1:9001"},
 		{"unknown:9001", "[::]:9001", eth, "192.0.2.99:9001"},
 		{"nowhere:9001", "[::]:9001", eth, "192.0.2.99:9001"},
-		{"unknown:9001", "[::]:9001", lo, "!no such host"},
+		{"unknown:9001", "[::]:9001", lo, "127.0.0.1:9001"},
 		{"far", "[::]:9001", eth, "!missing port"},
 		{"far:0", "[::]:9001", eth, "!not a port"},
 		{"far:http", "[::]:9001", eth, "!not a port"},
 	} {
-		got, err := resolveAdvertise(t.Context(), c.name, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.bound)),
-			c.ifs, lookup)
+		got, err := resolveAdvertise(c.name, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.bound)),
+			func() HostAddresses {
+				host, _, _ := net.SplitHostPort(c.name)
+				return HostAddresses{Interfaces: parseAddrs(c.ifs), Resolved: parseAddrs(strings.Join(names[host], " "))}
+			})
 		if text, bad := strings.CutPrefix(c.want, "!"); bad {
 			if err == nil || !strings.Contains(err.Error(), text) {
 				t.Errorf("%s: %v %v", c.name, got, err)
@@ -63,19 +54,22 @@ func TestResolveAdvertise(t *testing.T) {
 			t.Errorf("%s bound to %s: %v %v, expected %s", c.name, c.bound, got, err, c.want)
 		}
 	}
-	got, err := ResolveAdvertise(t.Context(), "localhost:9001", &net.TCPAddr{})
+	got, err := ResolveAdvertise(t.Context(), "localhost:9001", &net.TCPAddr{}, nil)
 	if err != nil || !got.Addr().IsLoopback() {
 		t.Errorf("localhost: %v %v", got, err)
 	}
 }
 
-func cidr(s string) net.Addr {
-	ip, n, err := net.ParseCIDR(s)
+// The route to an address of this host does not count as a route to a peer.
+func TestLookupSkipsOwnAddresses(t *testing.T) {
+	own, err := lookupHostAddresses(t.Context(), "", nil)
 	if err != nil {
-		panic(err)
+		t.Fatal(err)
 	}
-	n.IP = ip
-	return n
+	h, err := lookupHostAddresses(t.Context(), "", append(own.Interfaces, netip.MustParseAddr("127.0.1.1")))
+	if err != nil || h.HasPeers || len(h.Routes) > 0 {
+		t.Errorf("got %+v, %v", h, err)
+	}
 }
 
 func FuzzMeta(f *testing.F) {

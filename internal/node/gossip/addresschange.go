@@ -21,11 +21,14 @@ type HostWatcher struct {
 	// Changes returns a channel that signals address changes until ctx ends. If Changes fails, the node calls
 	// Lookup at each tick instead.
 	Changes func(ctx context.Context) (<-chan struct{}, error)
-	// Lookup returns the addresses of the host. The name is the node's name, or "" if only the interface
-	// addresses are needed.
-	Lookup func(ctx context.Context, name string, peers []Member) (HostAddresses, error)
+	// Lookup returns the addresses of the host, and those on the routes to peers. The name is the node's name, or ""
+	// if only the interface addresses are needed.
+	Lookup func(ctx context.Context, name string, peers []netip.Addr) (HostAddresses, error)
 	// IsBound is true if the daemon listens on one specific address, so that the node cannot switch to another.
 	IsBound bool
+
+	// isDirect is the value for advertisement.isDirect. It is kept when the node leaves its cluster and joins again.
+	isDirect atomic.Bool
 }
 
 // addressState holds the current address of this node. Because memberlist fixes a node's address for its
@@ -36,9 +39,8 @@ type addressState struct {
 	recheck chan struct{}
 	// needsPolling is true if change signals are unavailable, or if the host has lost the node's address.
 	needsPolling atomic.Bool
-	// ticksWithoutFollowers counts the consecutive ticks at which this node followed a peer's log but no peer
-	// followed this node's log.
-	ticksWithoutFollowers int
+	// wasOwned is true if the host has had the current address. Only watchAddress accesses it.
+	wasOwned bool
 }
 
 // CurrentAddr returns the address at which peers currently reach this node.
@@ -47,17 +49,29 @@ func (m *Membership) CurrentAddr() netip.AddrPort { return *m.address.current.Lo
 // InitialAddr returns the address under which memberlist knows this node.
 func (m *Membership) InitialAddr() netip.AddrPort { return m.cfg.InitialAddr }
 
-// Tick triggers a check of this node's address if the address may be wrong, for example when this node follows
-// peers but no peer follows it. Only the node's driver goroutine may call Tick, once per tick.
+// Tick triggers a check of this node's address if the address may be wrong, because the node has peers and none of them
+// reaches it. The node calls Tick once per tick.
 func (m *Membership) Tick() {
-	m.address.ticksWithoutFollowers++
-	isFollowed := func(p Member) bool { return p.StreamUp }
-	if len(m.logServer.followers()) > 0 || !slices.ContainsFunc(m.Members(), isFollowed) {
-		m.address.ticksWithoutFollowers = 0
-	}
-	if m.address.ticksWithoutFollowers > 1 || m.address.needsPolling.Load() {
+	if m.address.needsPolling.Load() || !m.isReached() && len(m.peerAddrs()) > 0 {
 		wakeup.Send(m.address.recheck)
 	}
+}
+
+// isReached reports whether a peer is connected to this node. Streams to a former address may linger, and do not count
+// unless the present address has been reached too.
+func (m *Membership) isReached() bool {
+	return m.logServer.wasFollowed.Load() && len(m.logServer.followers()) > 0
+}
+
+// peerAddrs returns the IP addresses of the members, followed by those of the configured and remembered peers.
+func (m *Membership) peerAddrs() []netip.Addr {
+	var addrs []netip.Addr
+	for _, member := range m.Members() {
+		if addr, err := netip.ParseAddrPort(member.Addr); err == nil {
+			addrs = append(addrs, addr.Addr())
+		}
+	}
+	return append(addrs, m.rejoiner.knownAddrs()...)
 }
 
 // watchAddress keeps the advertised address of this node up to date until Shutdown.
@@ -65,8 +79,11 @@ func (m *Membership) watchAddress() {
 	changes, err := m.cfg.HostWatcher.Changes(m.ctx)
 	hasNoSignals := err != nil
 	m.address.needsPolling.Store(hasNoSignals)
-	hadAddress := m.hostHasAddress(m.CurrentAddr().Addr())
 	for {
+		if m.mayBeWrong() {
+			m.chooseAddress()
+		}
+		m.warnIfAddressLost(m.isAddressLost(), hasNoSignals)
 		select {
 		case <-changes:
 			wakeup.Sleep(m.ctx, addressChangeDelay)
@@ -74,21 +91,55 @@ func (m *Membership) watchAddress() {
 		case <-m.ctx.Done():
 			return
 		}
-		if current := m.CurrentAddr(); !m.hostHasAddress(current.Addr()) || current.Addr().IsLoopback() {
-			w, err := m.cfg.HostWatcher.Lookup(m.ctx, m.cfg.Name, m.Members())
-			to := w.Choose(current.Addr(), hadAddress)
-			if m.ctx.Err() == nil && err == nil && to != current.Addr() && !m.cfg.HostWatcher.IsBound {
-				m.changeAddress(netip.AddrPortFrom(to, current.Port()))
-			}
-		}
-		m.warnIfAddressLost(hadAddress && !m.hostHasAddress(m.CurrentAddr().Addr()), hasNoSignals)
 	}
 }
 
-// hostHasAddress reports whether ip belongs to this host. It returns true if the lookup fails.
-func (m *Membership) hostHasAddress(ip netip.Addr) bool {
-	w, err := m.cfg.HostWatcher.Lookup(m.ctx, "", nil)
-	return err != nil || ip.IsLoopback() || slices.Contains(w.Interfaces, ip)
+// mayBeWrong reports whether the node should choose its address again. An address is a guess until a peer has reached
+// it, unless the configuration spells it out.
+func (m *Membership) mayBeWrong() bool {
+	if m.cfg.HostWatcher.IsBound {
+		return false
+	}
+	current := m.CurrentAddr()
+	if m.isAddressLost() || current.Addr().IsLoopback() {
+		return true
+	}
+	isConfigured := current.String() == m.cfg.Name
+	return !isConfigured && !m.isReached()
+}
+
+// chooseAddress looks up the addresses of the host, and advertises the one that suits best.
+func (m *Membership) chooseAddress() {
+	watcher, current := m.cfg.HostWatcher, m.CurrentAddr()
+	h, err := watcher.Lookup(m.ctx, m.cfg.Name, m.peerAddrs())
+	if err != nil || m.ctx.Err() != nil {
+		return
+	}
+	wasReached := m.logServer.wasFollowed.Load()
+	if len(h.ownNamedAddrs()) > 0 || m.address.wasOwned && wasReached {
+		watcher.isDirect.Store(true)
+	}
+	to := h.choose(advertisement{
+		addr:       current.Addr(),
+		wasOwned:   m.address.wasOwned,
+		wasReached: wasReached,
+		isDirect:   watcher.isDirect.Load(),
+	})
+	if to != current.Addr() {
+		m.address.wasOwned = slices.Contains(h.Interfaces, to)
+		m.changeAddress(netip.AddrPortFrom(to, current.Port()))
+	}
+}
+
+// isAddressLost reports whether the host has had this node's address and does not have it now. It updates wasOwned.
+func (m *Membership) isAddressLost() bool {
+	h, err := m.cfg.HostWatcher.Lookup(m.ctx, "", nil)
+	if err != nil {
+		return false
+	}
+	isOwned := slices.Contains(h.Interfaces, m.CurrentAddr().Addr())
+	m.address.wasOwned = m.address.wasOwned || isOwned
+	return m.address.wasOwned && !isOwned
 }
 
 // warnIfAddressLost logs one warning when the host loses this node's address, and updates needsPolling.
@@ -113,11 +164,13 @@ func (m *Membership) changeAddress(to netip.AddrPort) {
 			"Correct it on all nodes before one of them restarts", "node", m.cfg.Name)
 	}
 	m.address.current.Store(&to)
+	m.logServer.wasFollowed.Store(false)
 	if err := m.setMeta(nil); err != nil {
 		m.cfg.Logger.Error("cannot advertise the new address", "error", err)
 	}
 	m.signalMetaChanged()
 	m.loop.inbox.put(AddressChanged{to.String()})
+	wakeup.Send(m.rejoiner.wake)
 }
 
 // locate returns the current address of a node, which may differ from the address that memberlist knows.

@@ -3,62 +3,16 @@ package gossip
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
-
-func TestChoose(t *testing.T) {
-	ips := func(list ...string) (all []netip.Addr) {
-		for _, s := range list {
-			all = append(all, netip.MustParseAddr(s))
-		}
-		return all
-	}
-	for _, c := range []struct {
-		what       string
-		now        string
-		had        bool
-		own, named []netip.Addr
-		route      string
-		want       string
-	}{
-		{"nothing changes", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.2"), ips("10.0.0.2"), "10.0.0.2", "10.0.0.2"},
-		{"another address beside it, for which the name stands", "10.0.0.2", true, ips("10.0.0.2", "10.0.0.3"),
-			ips("10.0.0.3"), "10.0.0.3", "10.0.0.2"},
-		{"the name follows at once", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), ips("10.0.0.3"), "10.0.0.3",
-			"10.0.0.3"},
-		{"the name follows later", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), ips("10.0.0.2"), "10.0.0.3",
-			"10.0.0.3"},
-		{"the name stands for nothing", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), nil, "10.0.0.3", "10.0.0.3"},
-		{"no peer is known", "10.0.0.2", true, ips("127.0.0.1", "10.0.0.3"), nil, "0.0.0.0", "10.0.0.3"},
-		{"two interfaces: the peers are behind one", "10.0.0.2", true, ips("192.168.0.9", "10.0.0.3"), ips("127.0.1.1"),
-			"10.0.0.3", "10.0.0.3"},
-		{"two interfaces: the name tells", "10.0.0.2", true, ips("192.168.0.9", "10.0.0.3"), ips("10.0.0.3"),
-			"192.168.0.9", "10.0.0.3"},
-		{"the interface is down", "10.0.0.2", true, ips("127.0.0.1", "::1"), ips("10.0.0.2"), "0.0.0.0", "10.0.0.2"},
-		{"IPv6", "2001:db8::2", true, ips("::1", "fe80::1", "2001:db8::3"), ips("2001:db8::2"), "2001:db8::3",
-			"2001:db8::3"},
-		{"only a link-local address is left", "2001:db8::2", true, ips("::1", "fe80::1"), ips("2001:db8::2"), "0.0.0.0",
-			"2001:db8::2"},
-		{"started before the network", "127.0.1.1", true, ips("127.0.0.1", "10.0.0.3"), ips("127.0.1.1"), "10.0.0.3",
-			"10.0.0.3"},
-		{"a port mapping", "192.0.2.7", false, ips("172.17.0.2"), ips("192.0.2.7"), "172.17.0.2", "192.0.2.7"},
-		{"a port mapping whose host moves", "192.0.2.7", false, ips("172.17.0.2"), ips("192.0.2.8"), "172.17.0.2",
-			"192.0.2.8"},
-		{"a port mapping whose name is gone for a while", "192.0.2.7", false, ips("172.17.0.2"), nil, "172.17.0.2",
-			"192.0.2.7"},
-	} {
-		w := HostAddresses{Interfaces: c.own, Resolved: c.named, Route: netip.MustParseAddr(c.route)}
-		if got := w.Choose(netip.MustParseAddr(c.now), c.had); got.String() != c.want {
-			t.Errorf("%s: %s, want %s", c.what, got, c.want)
-		}
-	}
-}
 
 // mobile is a host of a testCluster whose address changes.
 type mobile struct {
@@ -76,10 +30,10 @@ func (h *mobile) dial(ctx context.Context, network, address string) (net.Conn, e
 	return h.c.net.dialer(from)(ctx, network, address)
 }
 
-func (h *mobile) look(context.Context, string, []Member) (HostAddresses, error) {
+func (h *mobile) look(context.Context, string, []netip.Addr) (HostAddresses, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return HostAddresses{Interfaces: []netip.Addr{h.at.Addr()}, Route: h.at.Addr()}, nil
+	return HostAddresses{Interfaces: []netip.Addr{h.at.Addr()}, Routes: []netip.Addr{h.at.Addr()}, HasPeers: true}, nil
 }
 
 // move gives the host a new address. Traffic to or from the old address is lost.
@@ -145,4 +99,89 @@ func TestAddressChanges(t *testing.T) {
 			c.net.kill(h.at.Addr())
 		})
 	}
+}
+
+// A node that starts at the address of a local bridge moves to the route to its peers, and stays there in a split.
+func TestUnreachedNodeChoosesAgain(t *testing.T) {
+	bubble(t, 3, func(t *testing.T, c *testCluster) {
+		bridge := netip.MustParseAddrPort("172.17.0.1:9001")
+		var hasRoute atomic.Bool
+		c.edit = func(i int, cfg *Config) {
+			if i != 2 {
+				return
+			}
+			cfg.Advertise = bridge
+			cfg.HostWatcher = &HostWatcher{
+				Changes: func(context.Context) (<-chan struct{}, error) { return nil, nil },
+				Lookup: func(_ context.Context, _ string, peers []netip.Addr) (HostAddresses, error) {
+					h := HostAddresses{Interfaces: []netip.Addr{bridge.Addr(), testAddr(2).Addr()}, HasPeers: true}
+					if hasRoute.Load() && slices.Contains(peers, testAddr(1).Addr()) {
+						h.Routes = []netip.Addr{testAddr(2).Addr()}
+					}
+					return h, nil
+				},
+			}
+		}
+		for i := range 3 {
+			c.start(i+1, "A")
+		}
+		m := c.nodes[2].member
+		tickForAMinute := func() {
+			for range 12 {
+				m.Tick()
+				settle(5 * time.Second)
+			}
+		}
+		tickForAMinute()
+		if m.CurrentAddr() != bridge || m.isReached() {
+			t.Fatalf("without a route, the node is at %s, and isReached is %v", m.CurrentAddr(), m.isReached())
+		}
+		hasRoute.Store(true)
+		tickForAMinute()
+		if m.CurrentAddr() != testAddr(2) || !m.isReached() {
+			t.Fatalf("with a route, the node is at %s, and isReached is %v", m.CurrentAddr(), m.isReached())
+		}
+		c.isolate(2)
+		tickForAMinute()
+		if m.CurrentAddr() != testAddr(2) {
+			t.Errorf("a split moved the node to %s", m.CurrentAddr())
+		}
+	})
+}
+
+// Nodes whose stored addresses are all outdated find each other by name. After a split, they find each other at the
+// addresses that they advertised last, although the names have stopped resolving.
+func TestRejoinByNameAndLastAddress(t *testing.T) {
+	bubble(t, 2, func(t *testing.T, c *testCluster) {
+		var isDNSDown atomic.Bool
+		c.edit = func(i int, cfg *Config) {
+			other := 3 - i
+			cfg.Name = fmt.Sprintf("host%d:9001", i)
+			cfg.Keyring = NewKeyring("secret", cfg.Name)
+			cfg.Peers = []Peer{{Name: fmt.Sprintf("host%d:9001", other), Addr: testAddr(other + 50).String()}}
+			cfg.Resolve = func(context.Context, string) ([]netip.Addr, error) {
+				if isDNSDown.Load() {
+					return nil, &net.DNSError{IsNotFound: true}
+				}
+				return []netip.Addr{testAddr(other).Addr()}, nil
+			}
+		}
+		m := c.start(1, "A").member
+		c.start(2, "A")
+		settle(time.Second)
+		if !m.isReached() {
+			t.Fatal("the nodes have not met by name")
+		}
+		isDNSDown.Store(true)
+		c.isolate(2)
+		settle(5 * time.Minute)
+		if members := m.Members(); len(members) > 0 {
+			t.Fatalf("in the split, node 1 has %+v", members)
+		}
+		c.net.partition(0, testAddr(2).Addr())
+		settle(30 * time.Second)
+		if len(m.Members()) != 1 {
+			t.Error("the nodes have not met at their last addresses")
+		}
+	})
 }

@@ -31,6 +31,8 @@ type Config struct {
 	// InitialAddr is the address under which memberlist knew this node before an in-place upgrade of the
 	// daemon. The zero value means Advertise.
 	InitialAddr netip.AddrPort
+	// WasReached is true if peers reached this node at Advertise before an in-place upgrade.
+	WasReached bool
 	// HostWatcher detects changes of the advertised address. If it is nil, the address never changes.
 	HostWatcher *HostWatcher
 	// Meta is the metadata that this node advertises initially. Meta.Epoch must equal Log.Epoch.

@@ -12,41 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
-// HostAddresses holds the IP addresses that a host knows for itself.
-type HostAddresses struct {
-	// Interfaces lists the addresses of the host's network interfaces.
-	Interfaces []netip.Addr
-	// Resolved lists the addresses that the host's name resolves to. DNS may lag behind the interfaces.
-	Resolved []netip.Addr
-	// Route is the source address of the packets that the host sends to its peers.
-	Route netip.Addr
-}
-
-// Choose returns the address that a node should advertise, given the address now that it advertises currently.
-//
-// If hadAddress is true, the current address belonged to an interface. When it disappears, another interface
-// address replaces it, preferably one that the host's name resolves to. If hadAddress is false, as behind a
-// port mapping, only the resolved addresses count. If no address is usable, Choose returns now.
-func (w HostAddresses) Choose(now netip.Addr, hadAddress bool) netip.Addr {
-	all := w.Interfaces
-	if !hadAddress {
-		all = w.Resolved
-	}
-	usable := func(list []netip.Addr, ip netip.Addr) bool { return slices.Contains(list, ip) && !ip.IsLoopback() }
-	if usable(all, now) {
-		return now
-	}
-	named := slices.DeleteFunc(slices.Clone(w.Resolved), func(ip netip.Addr) bool { return !usable(all, ip) })
-	for _, list := range [][]netip.Addr{named, all} {
-		for _, ip := range []netip.Addr{w.Route, bestAddr(list)} {
-			if usable(list, ip) {
-				return ip
-			}
-		}
-	}
-	return now
-}
-
 // NewHostWatcher returns the watcher for the node called name ("host:port") that listens on bound. It returns
 // nil if the node uses a loopback address, which cannot change.
 func NewHostWatcher(name string, bound net.Addr) *HostWatcher {
@@ -62,13 +27,13 @@ func NewHostWatcher(name string, bound net.Addr) *HostWatcher {
 	return h
 }
 
-func lookupHostAddresses(ctx context.Context, name string, peers []Member) (w HostAddresses, err error) {
-	ifs, err := net.InterfaceAddrs()
-	if err != nil {
-		return w, err
-	}
-	for _, ip := range prefixAddrs(ifs) {
-		w.Interfaces = append(w.Interfaces, ip.Unmap())
+// lookupHostAddresses implements HostWatcher.Lookup.
+func lookupHostAddresses(ctx context.Context, name string, peers []netip.Addr) (h HostAddresses, err error) {
+	interfaces, err := net.InterfaceAddrs()
+	for _, a := range interfaces {
+		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
+			h.Interfaces = append(h.Interfaces, prefix.Addr().Unmap())
+		}
 	}
 	if host, _, err := net.SplitHostPort(name); err == nil {
 		ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
@@ -76,18 +41,33 @@ func lookupHostAddresses(ctx context.Context, name string, peers []Member) (w Ho
 		// The error is ignored because a name may temporarily fail to resolve.
 		found, _ := lookup(ctx, host)
 		for _, ip := range found {
-			w.Resolved = append(w.Resolved, ip.Unmap())
+			h.Resolved = append(h.Resolved, ip.Unmap())
 		}
 	}
-	for _, p := range peers {
-		// Dialing UDP sends no packet. It only makes the kernel select the source address.
-		if c, err := net.Dial("udp", p.Addr); err == nil {
-			w.Route = c.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
-			c.Close()
-			break
+	for _, peer := range peers {
+		// The route to an address of this host says nothing. A peer may have advertised its Docker bridge, which has
+		// the same address on every host.
+		if peer.IsLoopback() || slices.Contains(h.Interfaces, peer) {
+			continue
+		}
+		h.HasPeers = true
+		if source, ok := routeSource(peer); ok && !slices.Contains(h.Routes, source) {
+			h.Routes = append(h.Routes, source)
 		}
 	}
-	return w, nil
+	return h, err
+}
+
+// routeSource returns the source address of packets to ip, or false if no route leads there.
+func routeSource(ip netip.Addr) (netip.Addr, bool) {
+	// Dialing UDP sends no packet, so the port does not matter. It only makes the kernel select the source address.
+	const discardPort = 9
+	c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(ip, discardPort)))
+	if err != nil {
+		return netip.Addr{}, false
+	}
+	defer c.Close()
+	return c.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(), true
 }
 
 // watchAddressChanges returns a channel that signals when the kernel adds or removes an address of this host.

@@ -97,6 +97,7 @@ func New(cfg Config) (*Membership, error) {
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	m.logServer = newLogServer(cfg.Log, cfg.Keyring, m.isAllowed, cfg.Logger)
+	m.logServer.wasFollowed.Store(cfg.WasReached)
 	m.rejoiner = newRejoiner(&m.cfg, m.isAllowed, m.liveNodes, m.join)
 	m.loop = newLoop(m.ctx, &m.cfg, m.rejoiner.remember)
 	return m, nil

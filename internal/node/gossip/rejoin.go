@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -19,8 +21,7 @@ import (
 const (
 	// resolveTimeout limits a DNS lookup.
 	resolveTimeout = 5 * time.Second
-	// maxRemembered is the maximum number of discovered (not configured) peers that the rejoiner tries to
-	// rejoin.
+	// maxRemembered is the maximum number of peers whose advertised address the rejoiner remembers.
 	maxRemembered = 256
 	// A large cluster tries joinsAtOnce peers at a time, and then waits joinPause for every NodesPerScaleStep
 	// nodes. One responding peer is enough to learn about all others.
@@ -37,8 +38,8 @@ var quickAttempts = [...]time.Duration{0, 100 * time.Millisecond, 250 * time.Mil
 // cluster would never reunite after a long partition, because memberlist stops contacting a dead node after 30
 // s.
 //
-// Each peer is tried on its own goroutine, so that a slow DNS server or a silent host does not delay other
-// peers.
+// Each address or name is tried on its own goroutine, so that a slow DNS server or a silent host does not delay the
+// others.
 type rejoiner struct {
 	cfg       *Config
 	log       *slog.Logger
@@ -47,19 +48,23 @@ type rejoiner struct {
 	join      func(netip.AddrPort) error
 	once      onceSet
 
-	// wake holds a token when a newly announced peer should be tried immediately.
-	wake  chan struct{}
-	mu    sync.Mutex
+	// wake holds a token when the missing peers should be tried immediately.
+	wake chan struct{}
+	mu   sync.Mutex
+	// peers has an entry for each place at which a peer may be found: its configured addresses, its name, and the
+	// address that it advertised last. None of them is certain to be current, so all are tried.
 	peers map[Peer]*rejoinState
-	// discoveredCount is the number of discovered entries in peers.
-	discoveredCount int
-	wg              sync.WaitGroup
+	// advertised maps the name of a peer to the address that it advertised last.
+	advertised map[string]string
+	wg         sync.WaitGroup
 }
 
-// rejoinState is the rejoiner's state for one peer.
+// rejoinState is the rejoiner's state for one address or name of a peer.
 type rejoinState struct {
 	isInProgress bool // isInProgress is true during an attempt to join the peer.
-	isDiscovered bool // isDiscovered is true if the peer is not in the configuration.
+	isConfigured bool // isConfigured is true if the entry comes from Config.Peers, and is never removed.
+	// resolved lists the addresses that the entry last resolved to.
+	resolved []netip.AddrPort
 }
 
 func newRejoiner(
@@ -67,53 +72,92 @@ func newRejoiner(
 	join func(netip.AddrPort) error,
 ) *rejoiner {
 	r := &rejoiner{
-		cfg:       cfg,
-		log:       cfg.Logger,
-		allow:     allow,
-		liveNodes: alive,
-		join:      join,
-		peers:     map[Peer]*rejoinState{},
-		wake:      make(chan struct{}, 1),
+		cfg:        cfg,
+		log:        cfg.Logger,
+		allow:      allow,
+		liveNodes:  alive,
+		join:       join,
+		peers:      map[Peer]*rejoinState{},
+		advertised: map[string]string{},
+		wake:       make(chan struct{}, 1),
 	}
 	for _, p := range cfg.Peers {
 		if p.Name != cfg.Name {
-			r.peers[p] = &rejoinState{}
+			r.addPeer(p, true)
 		}
 	}
 	return r
 }
 
-// remember records the latest address of a discovered peer, so that it can be rejoined. It ignores configured
-// peers.
-func (r *rejoiner) remember(name, addr string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for p, state := range r.peers {
-		if p.Name != name {
+// addPeer adds entries for the address and the name of a peer, unless they exist. The caller must hold r.mu.
+func (r *rejoiner) addPeer(p Peer, isConfigured bool) {
+	for _, addr := range []string{p.Addr, p.Name} {
+		key := Peer{Name: p.Name, Addr: addr}
+		if addr == "" || r.peers[key] != nil {
 			continue
 		}
-		if state.isDiscovered && p.Addr != addr {
-			delete(r.peers, p)
-			r.peers[Peer{Name: name, Addr: addr}] = &rejoinState{isDiscovered: true}
+		state := &rejoinState{isConfigured: isConfigured}
+		if literal, err := netip.ParseAddrPort(addr); err == nil {
+			state.resolved = []netip.AddrPort{literal}
 		}
-		return
-	}
-	if r.discoveredCount < maxRemembered {
-		r.discoveredCount++
-		r.peers[Peer{Name: name, Addr: addr}] = &rejoinState{isDiscovered: true}
+		r.peers[key] = state
 	}
 }
 
-// forget removes a discovered peer from the rejoiner.
+// remember records the address that a peer advertises, so that the peer can be rejoined there.
+func (r *rejoiner) remember(name, addr string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	former, isKnown := r.advertised[name]
+	if former == addr || !isKnown && len(r.advertised) >= maxRemembered {
+		return
+	}
+	r.removeUnlessConfigured(Peer{Name: name, Addr: former})
+	r.advertised[name] = addr
+	r.addPeer(Peer{Name: name, Addr: addr}, false)
+}
+
+// forget removes what the rejoiner has learned about a peer. The configured entries remain.
 func (r *rejoiner) forget(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for p, state := range r.peers {
-		if p.Name == name && state.isDiscovered {
-			delete(r.peers, p)
-			r.discoveredCount--
+	r.removeUnlessConfigured(Peer{Name: name, Addr: r.advertised[name]})
+	r.removeUnlessConfigured(Peer{Name: name, Addr: name})
+	delete(r.advertised, name)
+}
+
+func (r *rejoiner) removeUnlessConfigured(p Peer) {
+	if state := r.peers[p]; state != nil && !state.isConfigured {
+		delete(r.peers, p)
+	}
+}
+
+// knownAddrs returns the IP addresses at which peers may be found, in ascending order.
+func (r *rejoiner) knownAddrs() []netip.Addr {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var addrs []netip.Addr
+	for _, state := range r.peers {
+		for _, addr := range state.resolved {
+			addrs = append(addrs, addr.Addr())
 		}
 	}
+	slices.SortFunc(addrs, netip.Addr.Compare)
+	return slices.Compact(addrs)
+}
+
+// recordResolved stores the addresses that an entry has resolved to. It returns those that have no entry of their own,
+// so that a peer is tried only once at each address.
+func (r *rejoiner) recordResolved(p Peer, targets []netip.AddrPort) []netip.AddrPort {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if state := r.peers[p]; state != nil {
+		state.resolved = targets
+	}
+	return slices.DeleteFunc(slices.Clone(targets), func(addr netip.AddrPort) bool {
+		literal := Peer{Name: p.Name, Addr: addr.String()}
+		return literal != p && r.peers[literal] != nil
+	})
 }
 
 // pause returns the delay before join attempt number n, counted from 0. After the quick first attempts, the
@@ -160,15 +204,19 @@ func (r *rejoiner) tryMissingPeers(ctx context.Context) {
 	names, _ := r.liveNodes()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	started := 0
+	turns := map[string]int{}
 	// Map iteration tries the peers in random order.
 	for p, state := range r.peers {
 		if state.isInProgress || names[p.Name] || p.Name != "" && !r.allow(p.Name) {
 			continue
 		}
 		state.isInProgress = true
-		delay := time.Duration(started/joinsAtOnce*(r.cfg.scaleFactor()-1)) * joinPause
-		started++
+		// The entries of one peer share a turn.
+		peer := cmp.Or(p.Name, p.Addr)
+		if _, hasTurn := turns[peer]; !hasTurn {
+			turns[peer] = len(turns) / joinsAtOnce
+		}
+		delay := time.Duration(turns[peer]*(r.cfg.scaleFactor()-1)) * joinPause
 		r.wg.Go(func() {
 			wakeup.Sleep(ctx, delay)
 			if err := r.tryPeer(ctx, p); err != nil && ctx.Err() == nil {
@@ -189,7 +237,7 @@ func (r *rejoiner) tryPeer(ctx context.Context, p Peer) error {
 		return err
 	}
 	var errs []error
-	for _, addr := range targets {
+	for _, addr := range r.recordResolved(p, targets) {
 		if r.isMemberAt(addr) || ctx.Err() != nil {
 			continue
 		}

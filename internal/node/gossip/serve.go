@@ -48,6 +48,8 @@ type logServer struct {
 	keyring *Keyring
 	allow   func(name string) bool
 	logger  *slog.Logger
+	// wasFollowed is set whenever a peer opens a stream. It is cleared when this node's address changes.
+	wasFollowed atomic.Bool
 
 	mu      sync.Mutex
 	readers map[readerID]*stream
@@ -119,6 +121,7 @@ func (e *logServer) registerStream(from readerID, s *stream) (leave func()) {
 		old.cancel(errReplaced)
 	}
 	e.readers[from] = s
+	e.wasFollowed.Store(true)
 	return func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()

@@ -65,13 +65,10 @@ func (c *NodePart) newNode() error {
 	cfg := c.deps.Config
 	options := c.deps.Cluster.Options
 	port, inet := deps.Port, cfg.Inet[0]
-	advertise, err := gossip.ResolveAdvertise(context.Background(), options.Self, port.Addr())
-	if err != nil {
-		return err
-	}
 	files := listener.TLSFiles{Cert: inet.CertFile, Key: inet.KeyFile, CA: inet.CACerts}
 	var client *tls.Config
 	if files.Enabled() {
+		var err error
 		client, err = files.Client()
 		if err != nil {
 			return err
@@ -96,7 +93,6 @@ func (c *NodePart) newNode() error {
 	}
 	meta := gossip.Meta{Version: build.Version, Commit: build.ShortCommit(), HTTPPort: inet.Port}
 	g := gossip.Config{
-		Advertise:       advertise,
 		HostWatcher:     gossip.NewHostWatcher(options.Self, port.Addr()),
 		Meta:            meta,
 		Peers:           peers,
@@ -112,6 +108,10 @@ func (c *NodePart) newNode() error {
 	}
 	if cfg.Supvisors.Identity {
 		useCertificates(&g, deps.Identity)
+	}
+	g.Advertise, err = c.firstAddress(g.Peers)
+	if err != nil {
+		return err
 	}
 	availability := drainer{deps}.loadAtStartup(c.saved != nil)
 	n, err := node.New(node.Config{
@@ -154,9 +154,17 @@ func (c *NodePart) newNode() error {
 		n.SetDrained(availability.drain())
 	}
 	if deps.Identity != nil {
-		c.startIdentity(trust, advertise.String())
+		c.startIdentity(trust, g.Advertise.String())
 	}
 	return nil
+}
+
+// firstAddress returns the address that the node advertises first. An upgrade in place does not change the address.
+func (c *NodePart) firstAddress(peers []gossip.Peer) (netip.AddrPort, error) {
+	if c.saved != nil && c.saved.Addr.IsValid() {
+		return c.saved.Addr, nil
+	}
+	return gossip.ResolveAdvertise(context.Background(), c.deps.Cluster.Options.Self, c.deps.Port.Addr(), peers)
 }
 
 // endDaemon shuts down or restarts this daemon at the request of the cluster.

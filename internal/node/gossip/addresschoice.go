@@ -1,0 +1,95 @@
+package gossip
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+)
+
+// HostAddresses holds the IP addresses that a host knows for itself.
+type HostAddresses struct {
+	// Interfaces lists the addresses of the host's network interfaces.
+	Interfaces []netip.Addr
+	// Resolved lists the addresses that the host's name resolves to. DNS may lag behind the interfaces.
+	Resolved []netip.Addr
+	// Routes lists the source addresses of the packets that the host would send to its peers.
+	Routes []netip.Addr
+	// HasPeers is true if the address of a peer on another host is known, even if no route leads there.
+	HasPeers bool
+}
+
+// advertisement describes the address that a node advertises, and what the node has learned about it.
+type advertisement struct {
+	// addr is the zero Addr while the node starts.
+	addr netip.Addr
+	// wasOwned is true if addr belongs to an interface of the host, or did so earlier.
+	wasOwned bool
+	// wasReached is true if a peer has connected to the node since it began to advertise addr.
+	wasReached bool
+	// isDirect is true if the host is known not to be behind a port mapping. If its name resolves to an address that
+	// the host does not have, the DNS record is then outdated.
+	isDirect bool
+}
+
+// choose returns the address for a node that no peer reaches. It prefers the addresses of the host's name to those on
+// the routes to the peers, and an address that is both to all others. Any other address of the host may belong to a
+// local bridge, such as Docker's, and is only the last resort of a node that starts or has no peers. If the host has no
+// usable address, choose returns the current one.
+func (h HostAddresses) choose(current advertisement) netip.Addr {
+	routes := usableAddrs(h.Routes)
+	if current.addr.IsValid() {
+		isNetworkDown := h.HasPeers && len(routes) == 0
+		isOrdinarySplit := current.wasReached && slices.Contains(routes, current.addr)
+		if isNetworkDown || isOrdinarySplit {
+			return current.addr
+		}
+	}
+	named := h.namedAddrs(current)
+	for _, candidates := range [][]netip.Addr{intersect(named, routes), named, routes} {
+		if slices.Contains(candidates, current.addr) {
+			return current.addr
+		}
+		if len(candidates) > 0 {
+			return bestAddr(candidates)
+		}
+	}
+	return cmp.Or(bestAddr(usableAddrs(h.Interfaces)), current.addr)
+}
+
+// namedAddrs returns the addresses of the host's name that peers may be able to reach.
+func (h HostAddresses) namedAddrs(current advertisement) []netip.Addr {
+	if own := h.ownNamedAddrs(); len(own) > 0 || current.isDirect {
+		return own
+	}
+	named := usableAddrs(h.Resolved)
+	if len(named) == 0 && !current.wasOwned {
+		// Behind a port mapping, a failure of DNS does not make the mapped address wrong.
+		return usableAddrs([]netip.Addr{current.addr})
+	}
+	return named
+}
+
+// ownNamedAddrs returns the addresses of the host's name that belong to one of its interfaces.
+func (h HostAddresses) ownNamedAddrs() []netip.Addr {
+	return intersect(usableAddrs(h.Resolved), h.Interfaces)
+}
+
+// usableAddrs returns the addresses that another host could connect to.
+func usableAddrs(addrs []netip.Addr) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(addrs), func(ip netip.Addr) bool { return !ip.IsGlobalUnicast() })
+}
+
+func intersect(a, b []netip.Addr) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(a), func(ip netip.Addr) bool { return !slices.Contains(b, ip) })
+}
+
+// bestAddr returns the first IPv4 address, or else the first address. It returns the zero Addr for an empty list.
+func bestAddr(addrs []netip.Addr) (best netip.Addr) {
+	for _, ip := range addrs {
+		if ip.Is4() {
+			return ip
+		}
+		best = cmp.Or(best, ip)
+	}
+	return best
+}
