@@ -217,9 +217,12 @@ class Host:
         """Like must, for a command that replaces replicas one after the other."""
         return self.ctl(line, limit=ROLLOUT_PATIENCE).checked(f"{line} on {self}")
 
-    def boot(self) -> "Host":
-        """Starts the daemon, and waits until it answers."""
-        self.machine.power_on()
+    def boot(self, has_network: bool = True) -> "Host":
+        """Starts the daemon, and waits until it answers. Without a network, the host has no address."""
+        if has_network:
+            self.machine.power_on()
+        else:
+            self.machine.unplug()
         command = self._on_host(self.binary, "-n", "-c", CONFIG_FILE)
         with open(f"{self.disk}.out", "a") as out:
             self.daemon = subprocess.Popen(
@@ -325,6 +328,15 @@ def cluster(count: int = 3, disk_mb: int = 48) -> list[Host]:
         host.join(token).checked(f"join on {host}")
     need(whole(*hosts), "the cluster does not form")
     return hosts
+
+
+def publish_names(*hosts: Host) -> None:
+    """Makes the names of these hosts resolve to their present addresses. Other names no longer resolve."""
+    names = "".join(f"{host.machine.address} {host.name}\n" for host in hosts)
+    Path(FOLDER, "names").write_text("127.0.0.1 localhost\n" + names)
+    resolver = Path(FOLDER, ".etc/resolv.conf")
+    resolver.unlink(missing_ok=True)  # It may be a link to a file of the real machine.
+    resolver.write_text("nameserver 127.0.0.1\n")
 
 
 def cut(*hosts: Host) -> None:

@@ -93,8 +93,21 @@ class Machine:
         configure(self.space, "addr flush dev eth0 scope global")
 
     def power_on(self) -> None:
+        self.plug_in()
+
+    def unplug(self) -> None:
+        """Takes the link down and removes the address, as a network manager does with an address from DHCP."""
+        configure(self._switch_space, f"link set {self.name} down")
+        configure(self.space, "addr flush dev eth0 scope global")
+
+    def plug_in(self) -> None:
+        """Brings the link up, with the value that self.address has now."""
         configure(self.space, f"addr replace {self.address}/24 dev eth0", "link set eth0 up")
         configure(self._switch_space, f"link set {self.name} up")
+
+    def add_docker_bridge(self) -> None:
+        """Adds a bridge that leads nowhere. As with Docker, it has the same address on every machine."""
+        configure(self.space, "link add docker0 up type bridge", "addr add 172.17.0.1/16 dev docker0")
 
     def silence(self, *others: "Machine") -> None:
         """Drops what this machine sends to the others. What they send still arrives."""
