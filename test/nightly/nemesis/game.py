@@ -19,7 +19,7 @@ from hosts import Host, say
 LINK_FAULTS = {"link", "one-way link"}
 WIRE_FAULTS = {"slow link", "deaf"}  # These need /dev/net/tun.
 # During these faults, the host that is hit takes commands too.
-MILD_FAULTS = {"cut", "split", "sick split", "clock", *LINK_FAULTS, *WIRE_FAULTS}
+MILD_FAULTS = {"cut", "address", "switch reboot", "split", "sick split", "clock", *LINK_FAULTS, *WIRE_FAULTS}
 
 
 class Game:

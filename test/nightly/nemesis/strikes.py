@@ -71,6 +71,30 @@ def brief_cut(world: World, target: Target) -> Iterator[None]:
 
 
 @contextlib.contextmanager
+def lost_address(world: World, target: Target) -> Iterator[None]:
+    """A host's cable is pulled, and DHCP removes its address. Only the address of Docker's bridge remains."""
+    target.host.machine.unplug()
+    time.sleep(1)  # The daemon must notice the loss, even if the round ends the fault at once.
+    yield
+    target.host.machine.plug_in()
+
+
+@contextlib.contextmanager
+def switch_reboot(world: World, target: Target) -> Iterator[None]:
+    """All hosts lose their addresses until each is its own Master. DHCP then returns the addresses one by one."""
+    world.operator.touched = {host.name for host in world.hosts}
+    for host in world.hosts:
+        host.machine.unplug()
+    need(all(whole(host) for host in world.hosts), "the hosts do not continue alone")
+    world.operator.sides = [[host] for host in world.hosts]
+    yield
+    world.operator.sides = []
+    for host, pause in target.boots:
+        host.machine.plug_in()
+        time.sleep(pause)
+
+
+@contextlib.contextmanager
 def split(world: World, target: Target) -> Iterator[None]:
     """A host is cut off until each side has its own Master, and runs the web servers."""
     sides = [[target.host], world.without(target.host)]
@@ -264,6 +288,8 @@ FAULTS: dict[str, Fault] = {
     "power": power,
     "power all": power_all,
     "cut": brief_cut,
+    "address": lost_address,
+    "switch reboot": switch_reboot,
     "split": split,
     "sick split": sick_split,
     "link": link,

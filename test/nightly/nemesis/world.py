@@ -14,6 +14,8 @@ from hosts import Host, cluster
 class World:
     def __init__(self) -> None:
         self.hosts = cluster()
+        for host in self.hosts:
+            host.machine.add_docker_bridge()
         self.founder = self.hosts[0]
         self.founder.must("secret set shop K", "v0")
         self.founder.must(shop_version("v0"))
