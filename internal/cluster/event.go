@@ -191,6 +191,10 @@ type Share struct {
 // Resync requests the full Report of a peer, for example because a delta is missing.
 type Resync struct{ Identifier string }
 
+// CancelRequests ends the open requests to a peer that has fallen silent although gossip still sees it, as behind a cut
+// link.
+type CancelRequests struct{ Identifier string }
+
 // Send delivers an order to a node, which may be the local node. The outcome appears in that node's Report. The
 // caller reports back only a failed delivery or a rejection, with an OrderFailed event.
 type Send struct{ Order Order }
@@ -260,6 +264,7 @@ const (
 )
 
 func (Share) effect()              {}
+func (CancelRequests) effect()     {}
 func (Resync) effect()             {}
 func (Forget) effect()             {}
 func (Send) effect()               {}

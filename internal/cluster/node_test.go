@@ -474,3 +474,18 @@ func TestSharedArguments(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlySilenceCancelsRequests(t *testing.T) {
+	for ev, want := range map[Event]bool{
+		PeerLinkCut{Identifier: "n2"}:                      true,
+		PeerLeft{Identifier: "n2", Ended: true}:            false,
+		PeerSuspected{Identifier: "n2", IsSuspected: true}: false,
+	} {
+		l := operation(t, "", nil, "shop:db")
+		l.step(ev)
+		got := slices.ContainsFunc(l.effects, func(e Effect) bool { return e == CancelRequests{Identifier: "n2"} })
+		if got != want {
+			t.Errorf("%T%+v cancels the requests: %t, want %t", ev, ev, got, want)
+		}
+	}
+}

@@ -357,6 +357,7 @@ func (c *Core) markSilent(n *node) {
 		c.recordPendingStart(ns)
 	}
 	c.markUnresponsive(n)
+	c.emit(CancelRequests{Identifier: n.id.Identifier})
 	n.silentEpoch = run
 	c.freezeProcessesOf(n)
 	c.loseWaitingCopies(n)

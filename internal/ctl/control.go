@@ -12,6 +12,7 @@ import (
 	"time"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
@@ -237,7 +238,8 @@ func (c *control) reportError(cmd *command, err error) {
 		return
 	}
 	text := formatException(err)
-	if cmd.family == familyNative { // Only scripts for the other commands expect the names of Python's classes.
+	// Scripts expect the names of Python's classes only for the commands and the errors that Python has too.
+	if _, isReported := errors.AsType[ops.ReportedError](err); isReported || cmd.family == familyNative {
 		text = console.Sanitize(plainError(err))
 	}
 	c.failWithHint(exitGeneric, "error: "+text, c.serverURL, c.accessHint(err))

@@ -53,13 +53,15 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 	})
 	defer earlyTimeout.Stop()
 	resp, err := n.Request(ctx, http.MethodPost, identifier, CallPath, body)
+	if err == nil {
+		defer resp.Body.Close()
+	}
 	if !timeout.Stop() {
 		err = errors.New("it does not respond")
 	}
 	if err != nil {
 		return nil, err
 	}
-	defer resp.Body.Close()
 	if err := Forbidden(resp); err != nil {
 		return nil, err
 	}

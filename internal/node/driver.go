@@ -173,6 +173,8 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 		if s := n.membership.Load(); s != nil {
 			s.members.Resync(e.Identifier)
 		}
+	case cluster.CancelRequests:
+		n.pool.CancelRequests(e.Identifier)
 	case cluster.Forget:
 		n.closeSender(e.Identifier)
 		n.pool.Retire(e.Identifier)

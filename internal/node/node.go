@@ -390,6 +390,9 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			Reason:     ev.Reason.String(),
 			Ended:      ev.Reason == gossip.Leaving,
 		})
+		if ev.Reason == gossip.Unresponsive {
+			n.pool.CancelRequests(ev.Name)
+		}
 	case gossip.StreamFailed:
 		n.inbox.put(cluster.PeerUnresponsive{
 			Identifier: ev.Name,

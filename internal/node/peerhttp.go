@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/node/peerconn"
 )
 
 // callerParam is the query parameter that names the user on whose behalf a request is made. The request's
@@ -21,6 +23,7 @@ const callerParam = "for"
 // Request sends a signed request to a peer and returns the response, after verifying that it comes from that
 // peer. The path must begin with /cluster/ and may include a query. The caller identity in ctx is forwarded to
 // the peer. The response body must be closed. A GET request must change nothing, because it may arrive twice.
+// If the peer is lost by silence, the request or its response body fails with [peerconn.ErrPeerLost].
 func (n *Node) Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error) {
 	path, err := withCaller(ctx, path)
 	if err != nil {
@@ -119,6 +122,9 @@ func (n *Node) sendSignedOnce(
 	}
 	n.cfg.Gossip.Keyring.Sign(r, identifier, body)
 	resp, err := client.Do(r)
+	if errors.Is(err, peerconn.ErrPeerLost) {
+		return nil, peerconn.ErrPeerLost // Users read this error, and the client has added the internal URL.
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,8 +1,6 @@
 package ops
 
 import (
-	"errors"
-
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -109,7 +107,7 @@ func (r Report) Err() error {
 	case r.Code != 0:
 		return &rpc.Fault{Code: r.Code, Text: r.Error}
 	case r.Error != "":
-		return errors.New(r.Error)
+		return ReportedError(r.Error)
 	}
 	return nil
 }

@@ -6,6 +6,13 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+// A ReportedError is an error other than a fault that a daemon has put into its response, such as the loss of the node
+// to which it has forwarded a call. Its text is meant for users.
+type ReportedError string
+
+// Error implements error.
+func (e ReportedError) Error() string { return string(e) }
+
 // SoleAnswer returns the value or the error in the result of a call of ops.on for one node.
 func SoleAnswer(node string, result any) (any, error) {
 	var answers []NodeAnswer
@@ -21,7 +28,7 @@ func SoleAnswer(node string, result any) (any, error) {
 	case a.Code != 0:
 		return nil, &rpc.Fault{Code: a.Code, Text: a.Error}
 	case a.Error != "":
-		return nil, fmt.Errorf("%s: %s", node, a.Error)
+		return nil, ReportedError(node + ": " + a.Error)
 	}
 	return a.Value, nil
 }

@@ -5,4 +5,6 @@
 // peer act twice on one request. It relies on two properties of all releases: a GET request changes nothing unless it
 // asks for another protocol, and a peer acts on a request only after it has read the whole body, which the
 // signature covers.
+//
+// A response may take any time once its headers have arrived. [Pool.CancelRequests] ends that wait when the peer is lost.
 package peerconn

@@ -36,6 +36,7 @@ type Pool struct {
 
 	mu         sync.Mutex
 	transports map[string]*peerTransport
+	open       map[*openRequest]struct{}
 }
 
 // A peerTransport holds the kept connections to one peer.
@@ -53,8 +54,21 @@ func (t *peerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.Transport.RoundTrip(r)
 }
 
-// RoundTrip sends a request, over a kept connection if possible. A request with a body must have GetBody.
+// RoundTrip sends a request, over a kept connection if possible. A request with a body must have GetBody. The body of
+// the response must be closed.
 func (p *Pool) RoundTrip(r *http.Request) (*http.Response, error) {
+	request, r := p.beginRequest(r)
+	resp, err := p.send(r)
+	if err != nil {
+		request.end()
+		return nil, request.explain(err)
+	}
+	resp.Body = request.watchBody(resp)
+	return resp, nil
+}
+
+// send sends a request, and sends it again on a new connection if a kept one has failed before the peer could act.
+func (p *Pool) send(r *http.Request) (*http.Response, error) {
 	peer := r.URL.Host
 	if !mayReuse(r) {
 		return p.sendOnNewConn(r)
