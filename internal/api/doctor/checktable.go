@@ -387,7 +387,7 @@ var checkTable = []struct {
 		{
 			Check:   Ports,
 			Meaning: "A node was never reached, or two nodes cannot reach each other in one direction or both.",
-			Remedy:  "Start the node, and open its port to the other nodes.",
+			Remedy:  "Start the node, and open its port to the other nodes. If TCP connects and the handshake stalls, check the MTU.",
 
 			rank:          rankAbsentNode,
 			isClusterWide: true,

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 const (
@@ -200,6 +201,9 @@ func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Pro
 		p.Check = Versions
 		p.Problem = i.Nick + " runs the Python Supervisor, which cannot join this cluster, so programs may run twice"
 		p.Hint = "stop that daemon, and start supvisors in its place; all nodes must switch together"
+	case errors.Is(err, transit.ErrHandshakeStalled):
+		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, transit.ErrHandshakeStalled)
+		p.Hint = transit.StalledHandshakeAdvice
 	case errors.As(err, &request):
 		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, request.Err)
 	case err != nil:
@@ -211,7 +215,7 @@ func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Pro
 		}
 		p.Grace = DefaultGrace
 		p.Hint = "wait a few seconds; if the state does not change, " +
-			"allow TCP connections between the two nodes in both directions"
+			"allow TCP connections between the two nodes in both directions, and check the MTU of the path between them"
 	}
 	return p
 }

@@ -32,6 +32,9 @@ func (h *host) requestCertificate(token certs.Token, attempt string) (enroll.Adm
 	newcomer.Key = key
 	admission, err := enroll.Join(ctx, token, newcomer)
 	switch {
+	case errors.Is(err, transit.ErrHandshakeStalled):
+		return admission, fmt.Errorf("cannot reach %s: %w; %s. Then run the same command again, with the same token",
+			token.Address, transit.ErrHandshakeStalled, transit.StalledHandshakeAdvice)
 	case errors.Is(err, enroll.ErrUnanswered):
 		return admission, fmt.Errorf("%w; run the same command again, with the same token", err)
 	case err != nil:

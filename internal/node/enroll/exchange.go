@@ -66,8 +66,7 @@ func postThrough(ctx context.Context, transport http.RoundTripper, address, path
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	client := http.Client{Transport: transport}
-	resp, err := client.Do(r)
+	resp, err := transit.Do(&http.Client{Transport: transport}, r)
 	if err != nil {
 		return nil, err
 	}

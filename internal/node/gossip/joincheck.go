@@ -9,6 +9,8 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // joinCheckParam is the query parameter that asks a peer whether the sender would be allowed to join. Earlier
@@ -102,7 +104,7 @@ func (c *Config) sendJoinCheck(ctx context.Context, name string, addr netip.Addr
 		return err
 	}
 	c.Keyring.Sign(req, name, nil)
-	resp, err := c.newClient(addr.String()).Do(req)
+	resp, err := transit.Do(c.newClient(addr.String()), req)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,42 @@
+package transit
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
+)
+
+// ErrHandshakeStalled means that a request has timed out between the TCP handshake and the end of the TLS handshake.
+// The first has only small packets, and the second has the first packets of full size.
+var ErrHandshakeStalled = errors.New("it accepts TCP connections, but does not respond to the TLS handshake")
+
+// StalledHandshakeAdvice is the advice for [ErrHandshakeStalled]. The kernel also accepts connections for a daemon
+// that hangs, which looks the same from outside.
+const StalledHandshakeAdvice = "check the MTU of the path between the two hosts, which may drop large packets, " +
+	"as a faulty VPN does; otherwise the daemon there hangs or is overloaded"
+
+// Do is like [http.Client.Do], but returns [ErrHandshakeStalled] if the TLS handshake times out.
+func Do(client *http.Client, r *http.Request) (*http.Response, error) {
+	var isConnected, isReady atomic.Bool
+	ctx := httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{
+		ConnectDone: func(_, _ string, err error) {
+			if err == nil {
+				isConnected.Store(true)
+			}
+		},
+		GotConn: func(httptrace.GotConnInfo) { isReady.Store(true) },
+	})
+	resp, err := client.Do(r.WithContext(ctx))
+	if isTimeout(err) && isConnected.Load() && !isReady.Load() {
+		return nil, ErrHandshakeStalled
+	}
+	return resp, err
+}
+
+func isTimeout(err error) bool {
+	netErr, isNetErr := errors.AsType[net.Error](err)
+	return errors.Is(err, context.DeadlineExceeded) || isNetErr && netErr.Timeout()
+}
