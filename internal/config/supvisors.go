@@ -94,6 +94,10 @@ type Supvisors struct {
 // defaultLease outlasts a congested link or a pause of a few seconds, and still leaves time to stop the process.
 const defaultLease = 15 * time.Second
 
+// RaiseLeaseAdvice is the advice for a lease that is too short. It names a value, because setting the option also
+// reserves more time for the stop (see StopTimeWithoutLease), so that values below 24 tolerate less than the default.
+const RaiseLeaseAdvice = "raise ownership_lease to 30 or more"
+
 // LeaseDuration returns ownership_lease or its default.
 func (v *Supvisors) LeaseDuration() time.Duration { return cmp.Or(v.OwnershipLease, defaultLease) }
 

@@ -1,10 +1,13 @@
 package doctor
 
-import "github.com/supvisors/supvisors/internal/process"
+import (
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+)
 
 // LostLeaseHint is the advice for a process that was stopped because its node could not renew the lease.
 const LostLeaseHint = "check the network between its node and the voters; " +
-	"if the link is slow or the host pauses, raise ownership_lease"
+	"if the link is slow or the host pauses, " + config.RaiseLeaseAdvice
 
 const lostLeasesProblem = "it is flapping: it keeps losing its lease (ownership_lease)"
 

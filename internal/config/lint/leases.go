@@ -77,12 +77,13 @@ func (c *leaseChecker) checkStop(spec *process.Spec) {
 	limit := c.cfg.Supvisors.StopTimeWithoutLease(spec, c.cfg.Supvisors.LeaseDuration())
 	if _, isSet := c.locate(spec, "stopwaitsecs"); isSet && process.Seconds(spec.StopWaitSecs) > limit {
 		c.warn(spec, "stopwaitsecs", "%d s is longer than the lease allows. If the node cannot renew it, the "+
-			"program has %g s to stop. Lower stopwaitsecs, or raise ownership_lease.", spec.StopWaitSecs, limit.Seconds())
+			"program has %g s to stop. Lower stopwaitsecs, or %s.",
+			spec.StopWaitSecs, limit.Seconds(), config.RaiseLeaseAdvice)
 	}
 	if share := spec.PreStopTimeWithin(limit); spec.Hooks[process.PreStop] != "" && spec.HookTimeout > share {
 		c.warn(spec, "pre_stop", "its hook_timeout of %g s is longer than the lease allows. If the node cannot "+
-			"renew it, the command is killed after %g s. Lower hook_timeout, or raise ownership_lease.",
-			spec.HookTimeout.Seconds(), share.Seconds())
+			"renew it, the command is killed after %g s. Lower hook_timeout, or %s.",
+			spec.HookTimeout.Seconds(), share.Seconds(), config.RaiseLeaseAdvice)
 	}
 	if match := delegatingCommand().FindStringSubmatch(spec.Command); match != nil {
 		c.warn(spec, "command", "the process that %s starts is not a descendant of the program, so it can outlive "+
