@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/internal/transit"
@@ -144,7 +145,34 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 		}
 		changes[i].Warnings = append(changes[i].Warnings, begun[i].warnings...)
 	}
+	if !o.isStepOfPeer(ctx, selection, wait) {
+		o.warnOfReboot(changes)
+	}
 	return changes, ctx.Err()
+}
+
+// isStepOfPeer reports whether a call of ops.drain comes from beginDrain on another node. Only that node knows which
+// other nodes the user drains, and whether it removes them.
+func (o *operations) isStepOfPeer(ctx context.Context, selection string, wait bool) bool {
+	return gossip.PeerOf(ctx) != "" && !wait && selection == pattern.Quote(o.cluster.View().Self.Identifier)
+}
+
+// warnOfReboot adds a warning to the last drained node if a reboot of the drained nodes would end the majority.
+func (o *operations) warnOfReboot(changes []ops.NodeChange) {
+	var nicks []string
+	var last *ops.NodeChange
+	for i, change := range changes {
+		if change.State != "" {
+			nicks = append(nicks, change.Node)
+			last = &changes[i]
+		}
+	}
+	if last == nil || o.owners == nil {
+		return
+	}
+	if warning := o.owners.RebootWarning(nicks); warning != "" {
+		last.Warnings = append(last.Warnings, warning)
+	}
 }
 
 func failedChange(t target, err error) ops.NodeChange {

@@ -24,6 +24,9 @@ type Owners interface {
 	// NoMajority returns a message if this node cannot reach a majority of the voting nodes. It returns "" if
 	// the node can, or if no process has the policy QUORUM.
 	NoMajority() string
+	// RebootWarning returns a message if a reboot of the nodes with these nicks would leave a program or job that
+	// needs a lease without a majority of the voting nodes. Otherwise it returns "".
+	RebootWarning(nicks []string) string
 	Ownership(process.Namespec) process.Ownership
 	// Seize starts a process on this node without a lease.
 	Seize(context.Context, process.Namespec) error

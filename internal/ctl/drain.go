@@ -90,9 +90,10 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 		}
 	}
 	if c.printsJSON {
-		return c.printJSON(raw)
+		err = c.printJSON(raw)
+	} else {
+		_, err = io.WriteString(c.out, text.String())
 	}
-	_, err = io.WriteString(c.out, text.String())
 	for _, change := range changes {
 		for _, warning := range change.Warnings {
 			fmt.Fprintln(c.errOut, "warning:", console.Sanitize(warning))

@@ -10,7 +10,7 @@ type NodeChange struct {
 	// Note describes any step that the operator still has to perform by hand.
 	Note string `xmlrpc:"note"`
 	// Warnings says what a drained or removed node keeps on its disk, and what became of the key of the authority.
-	// It also names the moved replicas whose page is bad.
+	// It also names the moved replicas whose page is bad, and says if a reboot would end the majority of the voters.
 	Warnings []string `xmlrpc:"warnings,omitempty"`
 	// Attempt is the sequence number of the drain request. It is set only if ops.drain returns without waiting.
 	Attempt int `xmlrpc:"attempt,omitempty"`
