@@ -71,10 +71,15 @@ func (p *ProcessView) isChangingState() bool {
 	return p.Rules.Required && (isStarting || isRunningStep || p.State == process.Backoff)
 }
 
-// HasFinished reports whether the last start of the process has ended with an expected exit.
+// hasSucceeded reports whether the last run of the process has ended with an expected exit. For a wait_exit program,
+// that also holds after its node has forgotten the run.
+func (p *ProcessView) hasSucceeded() bool { return p.isDone || p.State == process.Exited && p.Expected }
+
+// HasFinished reports whether the process is down because it has succeeded. A later start or a user's stop ends that,
+// and so does a start that the cluster has given up.
 func (p *ProcessView) HasFinished() bool {
-	hasExited := p.Shown == process.Exited && p.Expected || p.Shown == process.Stopped && p.isDone
-	return hasExited && !p.StoppedByUser
+	isDownWithoutFailure := p.Shown == process.Stopped || p.Shown == process.Exited && p.Expected
+	return p.hasSucceeded() && isDownWithoutFailure && !p.StoppedByUser
 }
 
 // describeFailure says why a process is neither ready nor finished. The status is SequenceHalted if the process has not

@@ -1,10 +1,6 @@
 package cluster
 
-import (
-	"slices"
-
-	"github.com/supvisors/supvisors/internal/process"
-)
+import "slices"
 
 // A front end may start or restart a whole application on one node. This file decides which processes of an application
 // with a start sequence such a request adds, and where they start.
@@ -29,15 +25,14 @@ func (v *View) TargetOn(p *ProcessView, n *InstanceView) SequenceTarget {
 }
 
 // MissingTargets returns the members of the start sequence that are down, for a start or restart of the whole
-// application on the node n. It includes those that have finished, such as steps, only if nothing of the application
+// application on the node n. It includes those that have succeeded, such as steps, only if nothing of the application
 // runs on another node. It omits disabled and frozen processes. For a restart, v must be a view from before the stop.
 func (v *View) MissingTargets(app *ApplicationView, n *InstanceView) (targets []SequenceTarget) {
 	runsElsewhere := v.RunsApartFrom(app, n)
 	isUpThere := func(p *ProcessView) bool { return slices.Contains(p.Running, n.Identifier) }
 	isSpread := runsElsewhere && slices.ContainsFunc(app.Processes, isUpThere)
 	for _, p := range app.Processes {
-		hasFinished := p.isDone || p.State == process.Exited && p.Expected
-		if !v.isMissingMember(p, n) || hasFinished && runsElsewhere {
+		if !v.isMissingMember(p, n) || p.hasSucceeded() && runsElsewhere {
 			continue
 		}
 		target := v.TargetOn(p, n)

@@ -21,7 +21,7 @@ func JudgeManaged(processes []*cluster.ProcessView, problems []Problem) AppHealt
 		return AppDown
 	case has(isLacking), slices.ContainsFunc(problems, isError):
 		return AppDegraded
-	case has(isUp), has(isScheduled), has(hasFinished) && !has(isStoppedByUser):
+	case has(isUp), has(isScheduled), has((*cluster.ProcessView).HasFinished) && !has(isStoppedByUser):
 		return AppOK
 	}
 	return AppStopped
@@ -66,7 +66,3 @@ func NextRunOf(p *cluster.ProcessView) (next int64) {
 }
 
 func isServing(p *cluster.ProcessView) bool { return p.State == process.Running && !IsUnhealthy(p) }
-
-func hasFinished(p *cluster.ProcessView) bool {
-	return p.Shown == process.Exited && p.Expected && !p.Desired
-}

@@ -2,9 +2,11 @@ package doctor
 
 import (
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 func TestJudgeManaged(t *testing.T) {
@@ -29,6 +31,38 @@ func TestJudgeManaged(t *testing.T) {
 	} {
 		if got := JudgeManaged(tt.processes, nil); got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
+// An update replaces the process of a step with one that has never run. The cluster remembers the success.
+func TestStepStaysFinishedAfterItsNodeForgetsTheRun(t *testing.T) {
+	set, problems := rules.Parse("rules.xml", []byte(`<root><application name="setup"><programs>
+		<program name="migrate"><start_sequence>1</start_sequence><wait_exit>true</wait_exit></program>
+		</programs></application></root>`))
+	if len(problems) > 0 {
+		t.Fatal(problems)
+	}
+	now := time.Unix(1_700_000_000, 0)
+	fresh := cluster.ProcessInfo{Group: "setup", Name: "migrate", Program: "migrate"}
+	core := cluster.New(now, cluster.Config{
+		Self:      "n1",
+		Instances: []cluster.Identity{{Identifier: "n1", Nick: "n1"}},
+		Rules:     set,
+		Processes: []cluster.ProcessInfo{fresh},
+	})
+	core.Step(now, cluster.LocalTick{Tick: cluster.Tick{Wall: float64(now.Unix())}})
+	exited := fresh
+	exited.State, exited.Expected, exited.Change = process.Exited, true, 1
+	for _, info := range []cluster.ProcessInfo{exited, fresh} {
+		core.Step(now, cluster.LocalProcess{Info: info})
+		view := core.View()
+		step := view.Process(info.Namespec())
+		if step.Shown != info.State {
+			t.Fatalf("the view shows %s, want %s", step.Shown, info.State)
+		}
+		if health, _ := (List{Time: now}).ManagedHealth(view, step); health != "finished" {
+			t.Errorf("%s: got the health %s, want finished", info.State, health)
 		}
 	}
 }
