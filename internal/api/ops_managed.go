@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
@@ -44,6 +45,17 @@ func currentCopies(view *cluster.View, p *cluster.ProcessView) (copies []managed
 		last.nick, last.info = nameNode(view, at.Identifier), at.Info
 	}
 	return []managedCopy{last}
+}
+
+// namesApplication reports whether a word is the bare name of a managed application. As in a command, the name of a
+// program with replicas takes precedence.
+func namesApplication(view *cluster.View, word string) bool {
+	var members []control.Location
+	for _, p := range view.ManagedProcessesOf(word) {
+		members = append(members, control.Location{Group: p.Namespec.Group, Name: p.Namespec.Process})
+	}
+	program, _ := view.FindReplicas(process.ParseNamespec(word))
+	return program == nil && control.NewLocations(members).IsApplication(word)
 }
 
 // visibleManaged returns the managed processes of an application that the caller may see.

@@ -92,7 +92,7 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	switch {
 	case isApp:
 		e = o.explainApp(ctx, name, view.ProgramsOf(name))
-	case o.view().NamesManagedApplication(name):
+	case namesApplication(o.view(), name):
 		e, isApp = o.explainManagedApplication(ctx, name), true
 	case program != nil:
 		e, err = o.explainReplicas(ctx, ns, program)

@@ -153,7 +153,7 @@ func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	if view := replicaView(o.scheduler); view.NamesApp(name) {
 		return len(memberNames(view, client, name)) > 0
 	}
-	if view := o.view(); view.NamesManagedApplication(name) {
+	if view := o.view(); namesApplication(view, name) {
 		return len(visibleManaged(view, client, name)) > 0
 	}
 	g, err := o.sup.Group(ns.Group)

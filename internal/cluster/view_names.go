@@ -20,15 +20,6 @@ func (v *View) NamesApp(word string) bool {
 	return slices.ContainsFunc(v.ProgramsOf(word), func(p *ProgramView) bool { return p.Definition.Version > 0 })
 }
 
-// NamesManagedApplication is like NamesApp for an application that has managed processes.
-func (v *View) NamesManagedApplication(word string) bool {
-	name := process.ParseNamespec(word)
-	if p, _ := v.FindReplicas(name); word == "all" || p != nil || v.Process(name) != nil {
-		return false
-	}
-	return len(v.ManagedProcessesOf(word)) > 0
-}
-
 // ManagedProcessesOf returns the processes of an application that the rules place, sorted by name.
 func (v *View) ManagedProcessesOf(application string) []*ProcessView {
 	app := v.Application(application)

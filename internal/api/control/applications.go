@@ -2,7 +2,6 @@ package control
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
@@ -17,17 +16,8 @@ func (o *operation) expandApplications(verb ops.Verb, words []string) []string {
 	if o.request.IsLocal {
 		return words
 	}
-	words = slices.Clone(words)
-	for i, word := range words {
-		name, isExclusion := strings.CutPrefix(word, "!")
-		if !o.locations.IsApplication(name) || o.replicas.Has(name) || !o.knowsMembers(verb, name) {
-			continue
-		}
-		words[i] += ":*"
-		if !isExclusion {
-			o.namedApplications = append(o.namedApplications, name)
-		}
-	}
+	isExpandable := func(name string) bool { return !o.replicas.Has(name) && o.knowsMembers(verb, name) }
+	words, o.namedApplications = o.locations.expandApplicationsIf(words, isExpandable)
 	return words
 }
 

@@ -94,13 +94,25 @@ func (all Locations) IsApplication(word string) bool {
 
 // ExpandApplications replaces the bare name of each managed application with "name:*", also in an exclusion.
 func (all Locations) ExpandApplications(words []string) []string {
-	expanded := slices.Clone(words)
+	expanded, _ := all.expandApplicationsIf(words, func(string) bool { return true })
+	return expanded
+}
+
+// expandApplicationsIf is like ExpandApplications for the applications that pass a filter. It also returns those of
+// them that the words name outside an exclusion.
+func (all Locations) expandApplicationsIf(words []string, keep func(string) bool) (expanded, named []string) {
+	expanded = slices.Clone(words)
 	for i, word := range words {
-		if all.IsApplication(strings.TrimPrefix(word, "!")) {
-			expanded[i] += ":*"
+		name, isExclusion := strings.CutPrefix(word, "!")
+		if !all.IsApplication(name) || !keep(name) {
+			continue
+		}
+		expanded[i] += ":*"
+		if !isExclusion {
+			named = append(named, name)
 		}
 	}
-	return expanded
+	return expanded, named
 }
 
 // NewLocations indexes the result of ops.locate.
