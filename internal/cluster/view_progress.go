@@ -34,12 +34,12 @@ func (v *View) SequenceProgress(app *ApplicationView) SequenceProgress {
 		return cmp.Compare(a.Rules.StartSequence, b.Rules.StartSequence)
 	})
 	progress := SequenceProgress{Size: len(members), IsFinished: true}
-	decided := v.WithVerdicts()
 	for _, p := range members {
 		progress.IsUp = progress.IsUp || p.State.IsRunning()
 		progress.IsFinished = progress.IsFinished && p.HasFinished()
 		if p.Rules.Required && p.State != process.Running && !p.HasFinished() {
-			progress.Failures = append(progress.Failures, decided.describeFailure(p))
+			v = v.WithVerdicts() // Only the first call decides.
+			progress.Failures = append(progress.Failures, v.describeFailure(p))
 		}
 	}
 	// A failure is the cause of the halts, which would only bury it.

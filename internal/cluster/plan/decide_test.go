@@ -147,6 +147,23 @@ func TestStartOutOfOrderObeysOnlyTiedSteps(t *testing.T) {
 	}
 }
 
+func TestObstaclesAreSoughtOnlyForMissingTiedSteps(t *testing.T) {
+	w := newWorld()
+	w.step("shop:mount", 1, "n2").succeeded("n2")
+	w.step("shop:migrate", 2).succeeded("n1")
+	web := w.service("shop:web", 3)
+	FindObstacles(&w.Cluster, func(p *Process) []string {
+		t.Errorf("the nodes of %s are examined, although no tied step is missing", p.Name)
+		return nil
+	})
+
+	w.app("shop").Distribution = rules.SingleInstance // This ties the migration, which has not run on n2.
+	obstacles := FindObstacles(&w.Cluster, func(p *Process) []string { return p.Nodes })
+	if got := obstacles[web.Name]; len(got) != 1 || got[0].Node.ID != "n2" {
+		t.Errorf("got the obstacles %+v, want only n2", got)
+	}
+}
+
 func TestRemedyNamesNodeOfStep(t *testing.T) {
 	w := newWorld()
 	w.Nodes[1].Host = w.Nodes[0].Host

@@ -7,7 +7,24 @@ import "slices"
 // without one may have a step that is not safe to repeat, such as the restore of a backup, so its programs stay off
 // that host.
 
-func (s *scope) isTied(step *Process) bool { return step.isPinnedStep() || s.app.staysTogether() }
+func (a *Application) isTied(step *Process) bool { return step.isPinnedStep() || a.staysTogether() }
+
+// lacksTiedStep reports whether an available node may run a tied step that has not succeeded there. Otherwise
+// findRunner finds no node, so no step is an obstacle.
+func (c *Cluster) lacksTiedStep() bool {
+	for i := range c.Applications {
+		app := &c.Applications[i]
+		for _, p := range app.Processes {
+			isLacking := func(n Node) bool {
+				return n.IsAvailable && slices.Contains(p.Nodes, n.ID) && !hasSucceededOn(p, &n)
+			}
+			if p.IsStep && app.isTied(p) && slices.ContainsFunc(c.Nodes, isLacking) {
+				return true
+			}
+		}
+	}
+	return false
+}
 
 // hasNode reports whether any node may take the process now.
 func (s *scope) hasNode(p *Process) bool {
@@ -134,7 +151,7 @@ func (s *scope) listTiedSteps(e *entry) []*entry {
 	}
 	steps := slices.Clip(s.earlier.steps)
 	for _, step := range s.steps {
-		if step.Process == e.Process || !s.isTied(step.Process) {
+		if step.Process == e.Process || !s.app.isTied(step.Process) {
 			continue
 		}
 		movesWhole := e.traits.restores && s.app.staysTogether() && !s.isUp

@@ -45,7 +45,7 @@ func (s *scope) listRepeatsBefore(position int) (repeats []StepRun) {
 
 // isRepeatable reports whether a step is not tied to a host, and could run again.
 func (s *scope) isRepeatable(e *entry) bool {
-	if !e.IsDone || s.isTied(e.Process) || e.isStoppedByUser() || e.IsFrozen {
+	if !e.IsDone || s.app.isTied(e.Process) || e.isStoppedByUser() || e.IsFrozen {
 		return false
 	}
 	return !e.isLive() && !slices.Contains(s.app.Tried, e.Name) && s.hasNode(e.Process)

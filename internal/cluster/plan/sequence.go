@@ -61,7 +61,7 @@ func (b *predecessors) add(s *scope, e *entry) {
 		noteFirst(&b.failed, e, e.Phase == PhaseFailed || e.Shown == process.Fatal)
 		noteFirst(&b.missing, e, e.isDesired() || e.IsStep && e.isStoppedByUser())
 		noteFirst(&b.unfinishedStep, e, e.IsStep)
-		noteFirst(&b.failedUntiedStep, e, e.IsStep && e.Phase == PhaseFailed && !s.isTied(e.Process))
+		noteFirst(&b.failedUntiedStep, e, e.IsStep && e.Phase == PhaseFailed && !s.app.isTied(e.Process))
 	}
 }
 
