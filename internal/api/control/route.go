@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -212,16 +213,19 @@ func (o *operation) startThroughMaster(ctx context.Context, name string) error {
 func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]route, error) {
 	isAll := word == "all"
 	a.isConfined = isAll
-	var special []route
+	managed := map[string]route{}
+	hasSpecialRoute := false
 	for _, name := range o.locations.Names(func(l Location) bool { return Selects(word, shortName(l.Group, l.Name)) }) {
-		if r := o.routeOf(a, name); !r.isPlain(o.node) {
-			special = append(special, r)
-		} else {
+		r := o.routeOf(a, name)
+		managed[name] = r
+		if r.isPlain(o.node) {
 			o.announceRoute(a, r)
+		} else {
+			hasSpecialRoute = true
 		}
 	}
 	hasReplicas := o.replicas.Has(word)
-	isPlain := len(special) == 0 && !hasReplicas && !o.isLimited(a) && !o.isInNamedApplication(word)
+	isPlain := !hasSpecialRoute && !hasReplicas && !o.isLimited(a) && !o.isInNamedApplication(word)
 	followsSequence := o.followsSequence(a, word)
 	if isPlain && !followsSequence {
 		return nil, nil
@@ -242,52 +246,49 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 	}
 	// The replicas have stopped already, and the method for the group keeps the stop order of the other processes.
 	isPlainStop := a.groupMethod == stopAction.groupMethod && !a.precedesStart && !followsSequence
-	if len(special) == 0 && len(local) > 0 && isPlainStop {
+	if !hasSpecialRoute && len(local) > 0 && isPlainStop {
 		return nil, nil
 	}
-	routes := []route{}
-	for _, name := range local {
-		routes = append(routes, o.routeOf(a, name))
-	}
-	for _, name := range o.locations.Names(func(l Location) bool { return l.Group == process.ParseNamespec(word).Group }) {
-		if r := o.routeOf(a, name); !isAll && !slices.Contains(local, name) && o.selectsRemotely(a, r, len(local) > 0) {
-			routes = append(routes, r)
-		}
-	}
-	routes = slices.DeleteFunc(routes, func(r route) bool { return o.isLeftOut(a, r.name) })
-	for i, r := range routes {
-		if o.wouldRepeatRemoteStep(a, r) {
-			routes[i] = route{name: r.name, rejection: "it has finished, and may not run on this node", isOptional: true}
-		}
-	}
-	slices.SortStableFunc(routes, func(x, y route) int { return cmp.Compare(o.sequenceOf(x), o.sequenceOf(y)) })
-	return routes, nil
+	return o.selectMembers(a, local, managed), nil
 }
 
-// selectsRemotely reports whether "group:*" selects a process that the node of the operation lacks. If that node has
-// the group, a start skips the stopped processes of other nodes, as in Supervisor. A restart includes such a process if
-// it has a start_sequence.
-func (o *operation) selectsRemotely(a action, r route, hasGroup bool) bool {
-	switch {
-	case o.isInNamedApplication(r.name) && !o.isOnOneNode():
-		return true
-	case o.wouldRepeatRemoteStep(a, r):
-		return false
-	case r.viaMaster:
-		return !hasGroup || o.request.UsesMaster || a.followsStop && o.sequenceOf(r) > 0
+// selectMembers returns the routes of the processes that "all" or "group:*" selects, in start order. The result is
+// never nil. local names the candidates on the node of the operation, and managed has the routes of the managed
+// candidates on all nodes.
+func (o *operation) selectMembers(a action, local []string, managed map[string]route) []route {
+	managedNames := slices.Sorted(maps.Keys(managed))
+	isPartlyUp := slices.ContainsFunc(managedNames, func(name string) bool { return len(o.locations[name].Running) > 0 })
+	remote := slices.DeleteFunc(managedNames, func(name string) bool { return slices.Contains(local, name) })
+	members := []route{}
+	for i, name := range slices.Concat(local, remote) {
+		r, isManaged := managed[name]
+		if !isManaged {
+			r = o.routeOf(a, name)
+		}
+		l, isLocal := o.locations[name], i < len(local)
+		isFinishedStep := l.IsAtRest && l.StartSequence > 0
+		isMember := isLocal
+		switch {
+		case o.isLeftOut(a, name), !isLocal && a.isConfined:
+			isMember = false
+		case r.viaMaster && isFinishedStep && isPartlyUp && !a.followsStop && !o.leavesNodeToRules(name):
+			// Supervisor repeats only the steps of the connected node, and the step may restore the data of another.
+			r = route{name: name, rejection: "it has finished, and may not run on this node", isOptional: true}
+		case isLocal, o.isInNamedApplication(name) && !o.isOnOneNode():
+			isMember = true
+		case r.viaMaster:
+			// If the node has the group, a start skips the stopped processes of other nodes, as in Supervisor. A
+			// restart includes such a process if it has a start_sequence.
+			isMember = len(local) == 0 || o.request.UsesMaster || a.followsStop && l.StartSequence > 0
+		default:
+			isMember = !r.isPlain(o.node)
+		}
+		if isMember {
+			members = append(members, r)
+		}
 	}
-	return !r.isPlain(o.node)
-}
-
-// wouldRepeatRemoteStep reports whether "start group:*" would send a finished step to another node while a part of the
-// group runs. Supervisor repeats only the steps of the connected node, and the step may restore the data of the other.
-func (o *operation) wouldRepeatRemoteStep(a action, r route) bool {
-	l := o.locations[r.name]
-	isFinishedStep := l.IsAtRest && l.StartSequence > 0
-	if !r.viaMaster || !isFinishedStep || a.followsStop || o.leavesNodeToRules(r.name) {
-		return false
-	}
-	return len(o.locations.Names(func(other Location) bool { return other.Group == l.Group && len(other.Running) > 0 })) > 0
+	slices.SortStableFunc(members, func(x, y route) int { return cmp.Compare(o.sequenceOf(x), o.sequenceOf(y)) })
+	return members
 }
 
 func (o *operation) sequenceOf(r route) int { return o.locations[r.name].StartSequence }
