@@ -8,6 +8,7 @@
 // The files are:
 //
 //   - machine.go, table.go, event.go, effect.go: the state machine, its transition table, inputs and outputs
+//   - step.go: the context in which the machine handles one event
 //   - starting.go, stopping.go, health.go, flapping.go: starts, stops, exits and health checks
 //   - scheduled.go, parallel.go, clusterjob.go: scheduled jobs
 //   - outcome.go, openruns.go: the outcome of each due run of a job
