@@ -18,24 +18,45 @@ import (
 // Load reads files with the read function unless it is nil. Callers use this to verify signatures. If read returns an
 // *fs.PathError for an included file, that file is skipped with a warning. Any other error fails the load.
 func Load(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
-	return load(path, flags, ini.Loader{Read: read}, false)
+	return load(path, flags, ini.Loader{Read: read}, tolerateNothing)
 }
 
 // LoadPartly is like Load, but tolerates errors in programs and groups: such a group appears in
 // Config.Broken instead of Config.Groups. Any other error fails the load.
 func LoadPartly(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
-	return load(path, flags, ini.Loader{Read: read}, true)
+	return load(path, flags, ini.Loader{Read: read}, tolerateGroups)
 }
 
 // LoadDraft is like LoadPartly, but reads the files as if the draft had already been written to disk.
 func LoadDraft(path string, flags Flags, draft ini.Draft) (*Config, error) {
-	return load(path, flags, ini.Loader{Draft: draft}, true)
+	return load(path, flags, ini.Loader{Draft: draft}, tolerateGroups)
 }
 
-func load(path string, flags Flags, files ini.Loader, isPartial bool) (*Config, error) {
+// LoadWholeDraft is like LoadDraft, but fails on every error, as Load does.
+func LoadWholeDraft(path string, flags Flags, draft ini.Draft) (*Config, error) {
+	return load(path, flags, ini.Loader{Draft: draft}, tolerateNothing)
+}
+
+// LoadUnchecked is like LoadPartly, but fails only if the files cannot be parsed or have no [supervisord] section. It
+// shows what an unfinished configuration sets. The result may be inconsistent, so no daemon must run with it.
+func LoadUnchecked(path string, flags Flags) (*Config, error) {
+	return load(path, flags, ini.Loader{}, tolerateAll)
+}
+
+// A tolerance says which errors in the sections do not fail a load.
+type tolerance int
+
+const (
+	tolerateNothing tolerance = iota
+	tolerateGroups
+	tolerateAll
+)
+
+func load(path string, flags Flags, files ini.Loader, tolerated tolerance) (*Config, error) {
 	l, err := newLoader(path, flags)
 	if err == nil {
-		l.isPartial = isPartial
+		l.isPartial = tolerated >= tolerateGroups
+		l.isUnchecked = tolerated == tolerateAll
 		l.readAt = time.Now().UnixMicro()
 		l.doc, err = files.Load(path, l.globalVars())
 	}
@@ -110,7 +131,8 @@ func (l *loader) load() (*Config, error) {
 	c.Users = l.readUsers(c)
 	c.ProxyLogin = l.readProxyLogin()
 	l.warnAboutUnknown()
-	if l.problems != nil {
+	ignoresProblems := l.isUnchecked && l.doc.Has("supervisord")
+	if l.problems != nil && !ignoresProblems {
 		return nil, &Error{Problems: l.problems, Warnings: l.warnings, Document: l.doc}
 	}
 	l.addApps(c)

@@ -23,6 +23,8 @@ type loader struct {
 	flags Flags
 	// isPartial keeps an error in a program or group from failing the whole load.
 	isPartial bool
+	// isUnchecked keeps an error in any other section from failing the load too.
+	isUnchecked bool
 	// skipsLogFolders omits the check that the folders of log files exist, which would block on a hanging disk.
 	skipsLogFolders bool
 	// readAt is when the files were read, in microseconds since the Unix epoch.

@@ -13,8 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
@@ -28,17 +26,15 @@ type edit struct {
 	text     []byte // new content of the entire file
 }
 
-// newEdit returns the change that adds the settings, and the configuration that results from it.
-func newEdit(cfg *config.Config, flags config.Flags, settings []setting) (*edit, *config.Config, error) {
+// newEdit returns the change that adds the settings.
+func newEdit(cfg *config.Config, settings []setting) (*edit, error) {
 	e := &edit{path: chooseFile(cfg), settings: settings}
 	text, err := os.ReadFile(e.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, err
+		return nil, err
 	}
 	e.text = []byte(appendLines(string(text), e.lines()))
-	flags.Site = configfiles.LocalSite{}
-	next, err := config.LoadDraft(cfg.Path, flags, ini.Draft{e.path: e.text})
-	return e, next, err
+	return e, nil
 }
 
 // chooseFile returns a file in the first existing folder that [include] reads with a wildcard, or else the main file.

@@ -53,6 +53,12 @@ func TestEdit(t *testing.T) {
 		{name: "included folder", main: daemon + "[include]\nfiles=absent/*.conf conf.d/*.conf\n", included: all},
 		{name: "open ports", main: daemon + port + "[rest]\n",
 			appended: "\n" + name + "[inet_http_server]\ntokens_only = true\n\n[rest]\ntokens_only = true\n\n" + cluster},
+		{name: "rules without a port", main: daemon + "[rpcinterface:supvisors]\nrules_files=*.xml\n", appended: "\n" + all},
+		{name: "login without a port", main: daemon + "[inet_http_server]\nusername=a\npassword=b\n",
+			appended: "\n" + name + "[inet_http_server]\nport = *:9001\n\n" + cluster},
+		{name: "dependency on the new name", appended: "\n" + all,
+			main: daemon + "[program:db]\ncommand=db\nnodes=n1\n[program:web]\ncommand=web\ndepends_on=db\n"},
+		{name: "section for other nodes", main: daemon + "[program:web]\ncommand=web\nnodes=!n1\n", appended: "\n" + all},
 		{name: "users", main: daemon + port + "[user:ann]\npassword=x\n", appended: "\n" + name + cluster},
 		{name: "own values", main: daemon + port + "username=a\npassword=b\n[supervisord]\nidentifier=n1\nfleet=false\n" +
 			"[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n",
@@ -92,6 +98,8 @@ func TestRefusalsChangeNothing(t *testing.T) {
 		{own: "[supervisord]\nidentifier=a\n", flags: "--name b", want: "contradicts --name b"},
 		{own: "[supervisord]\nfleet=true\n", flags: "--no-fleet", want: "contradicts --no-fleet"},
 		{own: port + "tokens_only=false\n", want: "leaves the port without a login"},
+		{own: "[program:web]\nnodes=b\n", flags: "--name b", want: "does not specify a command"},
+		{own: "[rpcinterface:supvisors]\nownership_lease=soon\n", want: "ownership_lease"},
 		{flags: "--restart --port " + busy.Addr().String(), want: "Choose another one with --port"},
 		{own: "[inet_http_server]\nport=" + busy.Addr().String(), flags: "--restart", want: "Start it first"},
 	} {

@@ -22,9 +22,15 @@ const pendingFile = "enrollment.pending"
 
 // host describes the local host, which is about to become a cluster node.
 type host struct {
+	// cfg is the present configuration. It may have errors, because only the configuration after the edit must be valid.
 	cfg      *config.Config
 	stateDir string // path of the state folder
 	uid, gid int    // owner of the daemon's files; -1 means the current user
+
+	// isOutsider is true if the host joins a cluster from outside: it is standalone, or a node of another cluster.
+	isOutsider bool
+	// awaitsStart is true if --restart has no daemon to reload, because the daemon cannot start before the edit.
+	awaitsStart bool
 
 	// The method plan sets the following fields.
 	edit     *edit          // nil if no option is missing
@@ -39,7 +45,9 @@ func (c *command) examineHost() (*host, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := configfiles.Load(config.Load, path, c.flags)
+	flags := c.flags
+	flags.Site = configfiles.LocalSite{}
+	cfg, err := config.LoadUnchecked(path, flags)
 	if err != nil {
 		return nil, err
 	}
@@ -62,16 +70,24 @@ func (c *command) examineHost() (*host, error) {
 // plan works out the change of the configuration and the node's identity after it. It checks that the daemon could
 // load the changed configuration, and would lose no section. If keepsFiles is true, the configuration stays as it is.
 func (c *command) plan(h *host, keepsFiles bool) error {
-	h.next = h.cfg
+	var draft ini.Draft
 	if !keepsFiles {
 		missing, err := c.missingSettings(h.cfg, h.hasStateFile(certs.NodeCert))
 		if err == nil && len(missing) > 0 {
-			h.edit, h.next, err = newEdit(h.cfg, c.flags, missing)
+			h.edit, err = newEdit(h.cfg, missing)
 		}
 		if err != nil {
 			return err
 		}
 	}
+	if h.edit != nil {
+		draft = ini.Draft{h.edit.path: h.edit.text}
+	}
+	next, err := c.loadLikeDaemon(h, draft)
+	if err != nil {
+		return err
+	}
+	h.next = next
 	self, err := configfiles.UnlistedIdentity(h.next)
 	if err != nil {
 		return err
@@ -86,6 +102,21 @@ func (c *command) plan(h *host, keepsFiles bool) error {
 		Hosts:      hostsOf(h.next.Inet[0].Host, self.Host),
 	}
 	return h.checkRename()
+}
+
+// loadLikeDaemon returns the configuration that the daemon would start with if the draft were written.
+func (c *command) loadLikeDaemon(h *host, draft ini.Draft) (*config.Config, error) {
+	// The function that checks signatures is not needed, because examineHost refuses a signed configuration.
+	parse := func(path string, flags config.Flags, _ func(string) ([]byte, error)) (*config.Config, error) {
+		return config.LoadWholeDraft(path, flags, draft)
+	}
+	return configfiles.Load(parse, h.cfg.Path, c.flags)
+}
+
+// canStart reports whether the daemon accepts the present configuration.
+func (c *command) canStart(h *host) bool {
+	_, err := c.loadLikeDaemon(h, nil)
+	return err == nil
 }
 
 // stateOwner returns the uid and gid that the daemon's files must have, or -1 to leave them to the current

@@ -31,7 +31,9 @@ func (h *host) checkRename() error {
 		stays := slices.ContainsFunc(options, func(other doctor.NodesOption) bool {
 			return other.Section == o.Section && other.App() == o.App() && other.Nodes.Has(after...)
 		})
-		if o.Nodes.Has(before...) && !stays {
+		// An option such as nodes=!host1 was written for the new name, so the section is meant to go.
+		isExcluded := !o.Nodes.Has(slices.Concat(before, after)...)
+		if o.Nodes.Has(before...) && !stays && !isExcluded {
 			lost = append(lost, "    "+o.String())
 		}
 	}

@@ -32,6 +32,13 @@ const (
 	retryPause = 100 * time.Millisecond
 )
 
+var (
+	errNoServer = errors.New("the daemon has neither a socket nor a port: its configuration needs [unix_http_server] " +
+		"or [inet_http_server]")
+	// errDaemonDown means that no daemon runs, as opposed to one that does not answer.
+	errDaemonDown = errors.New("cannot reach the daemon")
+)
+
 // localAddress returns the address at which this host reaches its own port.
 func localAddress(port config.InetServer) string {
 	host := port.Host
@@ -41,24 +48,31 @@ func localAddress(port config.InetServer) string {
 	return net.JoinHostPort(host, strconv.Itoa(port.Port))
 }
 
-// call calls a method of the daemon that runs with cfg, at its socket or else at its port. It logs in with the
-// server's own password if that is not a hash, and otherwise as supervisorctl does.
-func call(ctx context.Context, cfg *config.Config, method string, out any, args ...any) error {
-	var server rpc.ClientConfig
+// clientConfig says how to call the daemon that runs with cfg: at its socket or else at its port. The login is the
+// server's own if its password is not a hash, and otherwise that of supervisorctl.
+func clientConfig(cfg *config.Config) (server rpc.ClientConfig, err error) {
 	var login config.Login
 	switch {
 	case len(cfg.Unix) > 0:
 		server.URL, login = "unix://"+cfg.Unix[0].File, cfg.Unix[0].Login
-	case len(cfg.Inet) > 0:
+	case hasPort(cfg):
 		server.URL, login = "http://"+localAddress(cfg.Inet[0]), cfg.Inet[0].Login
 	default:
-		return errors.New("the daemon has neither a socket nor a port: its configuration needs [unix_http_server] " +
-			"or [inet_http_server]")
+		return server, errNoServer
 	}
 	server.User, server.Password = login.Username, login.Password.Reveal()
 	isHash := strings.HasPrefix(server.Password, "{SHA}") || config.IsBcrypt(server.Password)
 	if cfg.Ctl != nil && (isHash || server.User == "" && len(cfg.Unix) == 0) {
 		server.User, server.Password = cfg.Ctl.Username, cfg.Ctl.Password.Reveal()
+	}
+	return server, nil
+}
+
+// call calls a method of the daemon that runs with cfg.
+func call(ctx context.Context, cfg *config.Config, method string, out any, args ...any) error {
+	server, err := clientConfig(cfg)
+	if err != nil {
+		return err
 	}
 	client, err := rpc.NewClient(server)
 	if err != nil {
@@ -79,7 +93,7 @@ func (h *host) checkRestart() error {
 	switch {
 	case err == nil:
 		ln.Close()
-	case len(h.cfg.Inet) == 0:
+	case !hasPort(h.cfg):
 		return fmt.Errorf("cannot open the port %s: %w. Choose another one with --port", address, errors.Unwrap(err))
 	case !errors.Is(err, syscall.EADDRINUSE):
 		// A configured port is usually in use by the daemon itself. If it is not, the daemon refuses the reload.
@@ -95,15 +109,25 @@ func (h *host) checkRestart() error {
 		return errors.New("the daemon asks for a login: " +
 			"set username and password of an admin in [supervisorctl], or leave --restart out")
 	}
+	if h.isDaemonDown(err) {
+		return fmt.Errorf("%w: %w. Start it first, or leave --restart out", errDaemonDown, err)
+	}
 	if err != nil {
-		return fmt.Errorf("cannot reach the daemon: %w. Start it first, or leave --restart out", err)
+		return fmt.Errorf("cannot reach the daemon: %w. Leave --restart out, and restart the daemon yourself", err)
 	}
 	// A reload keeps the daemon's binary, and an earlier release would ignore tokens_only.
 	if running.Version != build.Version || running.Commit != build.Commit() {
 		return errors.New("the daemon runs a different build than this command: run supervisorctl upgrade first, " +
 			"or leave --restart out")
 	}
-	return nil
+	return h.checkLoginSurvives()
+}
+
+// isDaemonDown reports whether a call has failed with callErr because no daemon runs.
+func (h *host) isDaemonDown(callErr error) bool {
+	_, pid := statedir.Target(h.cfg)
+	return pid == 0 && (errors.Is(callErr, errNoServer) || errors.Is(callErr, syscall.ENOENT) ||
+		errors.Is(callErr, syscall.ECONNREFUSED))
 }
 
 // restartAndWait reloads the daemon unless it already uses the files, and waits until it is in a cluster of at

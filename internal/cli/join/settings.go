@@ -27,6 +27,11 @@ type setting struct{ section, key, value string }
 // hasIdentity reports whether cfg is the configuration of a node with certificates.
 func hasIdentity(cfg *config.Config) bool { return cfg.Supvisors != nil && cfg.Supvisors.Identity }
 
+// hasPort reports whether cfg gives the address of the node's port. The port's section may exist without one.
+func hasPort(cfg *config.Config) bool {
+	return len(cfg.Inet) > 0 && isSet(cfg, cfg.Inet[0].Section, "port")
+}
+
 // conflictError reports that an option of the user stands in the way.
 func conflictError(cfg *config.Config, section, key, consequence string) error {
 	value, _ := cfg.Document().Lookup(section, key)
@@ -41,7 +46,7 @@ func isSet(cfg *config.Config, section, key string) bool {
 
 // checkConflicts returns an error if the command or one of its flags contradicts a value of the user.
 func (c *command) checkConflicts(cfg *config.Config) error {
-	if c.port != "" && len(cfg.Inet) > 0 {
+	if c.port != "" && hasPort(cfg) {
 		host, port, err := hostport.Parse(c.port)
 		if err != nil {
 			return fmt.Errorf("--port: %w", err)
@@ -87,6 +92,8 @@ func (c *command) missingSettings(cfg *config.Config, hasCertificate bool) ([]se
 	if len(cfg.Inet) == 0 {
 		add(portSection, "port", cmp.Or(c.port, defaultPort))
 		add(portSection, "tokens_only", "true")
+	} else if !hasPort(cfg) {
+		add(cfg.Inet[0].Section, "port", cmp.Or(c.port, defaultPort))
 	}
 	hasUsers := cfg.HasUsersAt(nick)
 	if !hasUsers {

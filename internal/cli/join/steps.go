@@ -64,6 +64,11 @@ func (c *command) initCluster() error {
 		fmt.Fprintf(c.out, "%s is the first node of a new cluster. Restart its daemon.\n%s", h.newcomer.Nick, nextSteps)
 		return nil
 	}
+	if h.awaitsStart {
+		fmt.Fprintf(c.out, "%s is the first node of a new cluster. Its daemon is not running.\n"+
+			"Start the daemon, and run this command again to get a join token and a login.\n", h.newcomer.Nick)
+		return nil
+	}
 	if err := c.finishInit(h); err != nil {
 		return unfinishedError{error: err}
 	}
@@ -101,6 +106,7 @@ func (c *command) join(text string) error {
 		return fmt.Errorf("this host has the authority of another cluster: move %s away first",
 			h.statePath(certs.AuthorityKey))
 	}
+	h.isOutsider = !isSameCluster || setaside.IsArriving(h.stateDir)
 	if err := c.plan(h, false); err != nil {
 		return err
 	}
@@ -124,6 +130,9 @@ func (c *command) join(text string) error {
 	if err := c.enroll(h, token); err != nil {
 		return err
 	}
+	if err := c.setAsideTokens(h); err != nil {
+		return unfinishedError{error: err}
+	}
 	if _, err := certs.OpenAuthority(h.stateDir); err != nil && hasMissedRotation {
 		if err := enroll.DiscardAuthority(h.stateDir); err != nil {
 			return unfinishedError{error: err}
@@ -131,6 +140,11 @@ func (c *command) join(text string) error {
 	}
 	if !c.restart {
 		fmt.Fprintf(c.out, "%s is a node of the cluster. Restart its daemon.\n", h.newcomer.Nick)
+		return nil
+	}
+	if h.awaitsStart {
+		fmt.Fprintf(c.out, "%s is admitted to the cluster. Its daemon is not running.\n"+
+			"Start the daemon. You can then run this command again to wait until the node is in the cluster.\n", h.newcomer.Nick)
 		return nil
 	}
 	err = c.restartAndWait(h, nodes)
@@ -163,6 +177,9 @@ func (c *command) enroll(h *host, token certs.Token) error {
 	if c.restart {
 		admission.Files[pendingFile] = []byte(attempt)
 	}
+	if h.isOutsider {
+		admission.Files[setaside.ArrivalFile] = nil
+	}
 	if err := h.write(admission.Files); err != nil {
 		return err
 	}
@@ -173,10 +190,13 @@ func (c *command) enroll(h *host, token certs.Token) error {
 // checkAndConfirm checks that --restart can work, shows the change, and returns an error unless the user agrees.
 func (c *command) checkAndConfirm(h *host) error {
 	if c.restart {
-		if err := h.checkRestart(); err != nil {
+		err := h.checkRestart()
+		h.awaitsStart = errors.Is(err, errDaemonDown) && !c.canStart(h)
+		if err != nil && !h.awaitsStart {
 			return err
 		}
 	}
+	reloads := c.restart && !h.awaitsStart
 	question := "Add them"
 	if h.edit != nil {
 		fmt.Fprintln(c.out, h.edit.preview())
@@ -189,15 +209,16 @@ func (c *command) checkAndConfirm(h *host) error {
 		fmt.Fprintf(c.out, "Joining shares these apps and their secrets with the whole cluster: %s.\n",
 			strings.Join(apps, ", "))
 	}
+	c.previewTokens(h)
 	for _, warning := range h.localDataWarnings() {
 		fmt.Fprintf(c.out, "Warning: %s.\n", warning)
 	}
-	if c.restart {
+	if reloads {
 		fmt.Fprintln(c.out, "--restart reloads the daemon, which restarts all its programs.")
 		question = "Continue, and restart all programs"
 	}
 	switch {
-	case c.yes, h.edit == nil && !c.restart:
+	case c.yes, h.edit == nil && !reloads:
 		return nil
 	case !isTerminal(c.in):
 		return errors.New("cannot ask for confirmation without a terminal: add --yes")

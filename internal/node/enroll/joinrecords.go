@@ -85,7 +85,7 @@ func (k *Manager) publishStoredTokens() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	var stored tokensRecord
-	if err := k.folder.Load(tokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := k.folder.Load(TokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		k.log.Warn("cannot read the join tokens", "error", err)
 		return
 	}

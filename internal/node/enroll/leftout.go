@@ -51,5 +51,5 @@ func (k *Manager) Estranged() (newer, older []string) {
 
 // DiscardAuthority deletes the CA key and the join tokens in the state folder of a host that has missed a rotation.
 func DiscardAuthority(dir string) error {
-	return errors.Join(disk.Remove(filepath.Join(dir, tokensFile)), disk.Remove(filepath.Join(dir, certs.AuthorityKey)))
+	return errors.Join(disk.Remove(filepath.Join(dir, TokensFile)), disk.Remove(filepath.Join(dir, certs.AuthorityKey)))
 }

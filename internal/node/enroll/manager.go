@@ -29,8 +29,8 @@ type Folder interface {
 	Save(name string, from any) error
 }
 
-// tokensFile stores the join tokens that this node has issued.
-const tokensFile = "join-tokens.json"
+// TokensFile stores the join tokens that this node has issued.
+const TokensFile = "join-tokens.json"
 
 type tokensRecord struct {
 	Tokens certs.Tokens `json:"tokens"`
@@ -287,7 +287,7 @@ func (k *Manager) withTokens(f func(certs.Tokens) error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	record := tokensRecord{certs.Tokens{}}
-	if err := k.folder.Load(tokensFile, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := k.folder.Load(TokensFile, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if record.Tokens == nil {
@@ -296,7 +296,7 @@ func (k *Manager) withTokens(f func(certs.Tokens) error) error {
 	if err := f(record.Tokens); err != nil {
 		return err
 	}
-	if err := k.folder.Save(tokensFile, record); err != nil {
+	if err := k.folder.Save(TokensFile, record); err != nil {
 		return err
 	}
 	k.publishJoinRecords(record.Tokens.Records(k.Node.Key(), k.Shared().JoinTokens))

@@ -110,7 +110,7 @@ func (k *Manager) changeAuthority(step rotationStep) error {
 // useAuthority installs the node's new certificate, and replaces or deletes the CA key. The caller must hold k.mu.
 func (k *Manager) useAuthority(step rotationStep) error {
 	// The owner of an old join token could put the new fingerprint into it.
-	err := k.folder.Save(tokensFile, tokensRecord{Tokens: certs.Tokens{}})
+	err := k.folder.Save(TokensFile, tokensRecord{Tokens: certs.Tokens{}})
 	if err != nil {
 		return err
 	}

@@ -14,15 +14,14 @@ import (
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/setaside"
 	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 const (
-	// tokensFile stores the hashes of the API tokens. tokensPath is the URL path at which peers push their
-	// tokens.
-	tokensFile = "tokens.json"
+	// tokensPath is the URL path at which peers push their tokens.
 	tokensPath = "/cluster/tokens"
 	maxTokens  = 4 << 20
 	// shareTimeout limits one request that sends tokens to a peer. maxShareWait limits how long a client that
@@ -45,10 +44,6 @@ type Part struct {
 // Open implements base.Part.
 func (a *Part) Open() error {
 	deps := a.deps
-	var stored tokenList
-	if err := deps.State.Load(tokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		deps.Log.Warn("the saved API tokens cannot be read: " + base.OneLine(err.Error()))
-	}
 	deps.gate = auth.NewGate(deps.Actions.RecordAction)
 	deps.gate.ProgramOf = a.programOf
 	deps.gate.HasOpenPort = len(deps.Config.PortsWithoutLogin()) > 0
@@ -56,9 +51,9 @@ func (a *Part) Open() error {
 	a.exposures.deps = deps
 	deps.AddProblems(a.exposures.problems)
 	deps.OnReread(a.exposures.logNew)
-	deps.gate.Tokens = auth.NewTokens(stored.Tokens, func(all []auth.Token) error {
+	deps.gate.Tokens = auth.NewTokens(a.loadTokens(), func(all []auth.Token) error {
 		// Keep never fails, so a revocation takes effect even if the file cannot be written.
-		deps.State.Keep(tokensFile, tokenList{all})
+		deps.State.Keep(setaside.TokensFile, tokenList{all})
 		return nil
 	})
 	deps.AddCredentials(a.credentials)
@@ -72,6 +67,26 @@ func (a *Part) Open() error {
 		deps.Handle(tokensPath, base.Peer|base.Essential, http.HandlerFunc(a.receiveTokens))
 	}
 	return nil
+}
+
+// loadTokens returns the tokens that the daemon starts with. A host from outside its cluster starts without any.
+func (a *Part) loadTokens() []auth.Token {
+	deps := a.deps
+	if cluster := deps.Config.Supvisors; cluster != nil && cluster.Identity {
+		paths, err := setaside.Store{State: deps.State}.FinishArrival()
+		for _, path := range paths {
+			deps.Log.Warn("tokens from before this host joined its cluster are set aside", "file", path)
+		}
+		if err != nil {
+			deps.Log.Error("tokens from before this host joined its cluster are ignored, but cannot be set aside", "error", err)
+			return nil
+		}
+	}
+	var stored tokenList
+	if err := deps.State.Load(setaside.TokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		deps.Log.Warn("the saved API tokens cannot be read: " + base.OneLine(err.Error()))
+	}
+	return stored.Tokens
 }
 
 // Run sends all tokens to each node that joins the cluster, and retries the peers for which sending failed. A new

@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/setaside"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
@@ -107,6 +108,9 @@ func (p *IdentityPart) Close() error { return nil }
 type bestEffortFolder struct{ *state.Folder }
 
 func (k bestEffortFolder) Save(name string, from any) error {
+	if setaside.IsArriving(k.Path("")) {
+		return nil // The host has joined another cluster, whose members and secret this daemon must not overwrite.
+	}
 	if s, isShared := from.(certs.Shared); isShared && enroll.IsLarge(s) {
 		k.KeepCompact(name, from) // Every member saves the list for every join.
 	} else {
