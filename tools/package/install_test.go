@@ -27,18 +27,26 @@ func TestInstall(t *testing.T) {
 	if _, err := exec.LookPath("dpkg"); err != nil {
 		t.Skip("this is no Debian")
 	}
+	runInNamespaces(t, "TestInside", "OURS="+debianPackage(t), "DEBIANS="+findUpstreamPackage(t),
+		"PLAYER="+buildPlayer(t, t.TempDir()))
+}
+
+// runInNamespaces runs another test in new mount, PID and network namespaces, with env added to its environment.
+// That test must call enterCopy before it changes anything.
+func runInNamespaces(t *testing.T, test string, env ...string) {
+	t.Helper()
 	// The first process of a PID namespace must reap the orphaned daemons, so a shell takes that role.
-	inside := exec.Command("/bin/sh", "-c", `"$@"; exit $?`, "sh", os.Args[0], "-test.run=^TestInside$", "-test.v")
-	inside.Env = append(os.Environ(), "INSIDE="+t.TempDir(), "OURS="+debianPackage(t),
-		"XDG_CONFIG_HOME="+os.DevNull, // This hides the contexts of the user.
-		"DEBIANS="+findUpstreamPackage(t), "PLAYER="+buildPlayer(t, t.TempDir()))
+	inside := exec.Command("/bin/sh", "-c", `"$@"; exit $?`, "sh", os.Args[0], "-test.run=^"+test+"$", "-test.v")
+	inside.Env = append(os.Environ(), "INSIDE="+t.TempDir(),
+		"XDG_CONFIG_HOME="+os.DevNull) // This hides the contexts of the user.
+	inside.Env = append(inside.Env, env...)
 	inside.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
 		Pdeathsig:  syscall.SIGKILL,
 	}
 	printed, err := inside.CombinedOutput()
 	t.Logf("%s", printed)
-	if err != nil || !bytes.Contains(printed, []byte("--- PASS: TestInside")) {
+	if err != nil || !bytes.Contains(printed, []byte("--- PASS: "+test)) {
 		t.Error(err)
 	}
 }
@@ -82,7 +90,13 @@ func TestInside(t *testing.T) {
 		t.Skip("TestInstall runs it")
 	}
 	page := readPage(t)
-	enterCopy(t, os.Getenv("INSIDE"))
+	enterCopy(t, os.Getenv("INSIDE"), map[string]string{
+		ours:                                  os.Getenv("OURS"),
+		debians:                               os.Getenv("DEBIANS"),
+		"/tutorial/docs/start/one-program.md": "../../docs/start/one-program.md",
+		"/tutorial/player":                    os.Getenv("PLAYER"),
+	})
+	prepareApt(t)
 	for _, c := range []struct {
 		name   string
 		change func()
@@ -240,7 +254,8 @@ func addClock(t *testing.T) {
 }
 
 // enterCopy mounts a copy-on-write overlay of the machine's file system below dir, and makes it the root.
-func enterCopy(t *testing.T, dir string) {
+// The argument files maps paths in the copy to the files that are copied there.
+func enterCopy(t *testing.T, dir string, files map[string]string) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
@@ -254,10 +269,9 @@ func enterCopy(t *testing.T, dir string) {
 	for _, d := range []string{upper, work, root} {
 		must(os.Mkdir(d, 0o755))
 	}
-	must(copyFile(os.Getenv("OURS"), filepath.Join(upper, ours)))
-	must(copyFile(os.Getenv("DEBIANS"), filepath.Join(upper, debians)))
-	must(copyFile("../../docs/start/one-program.md", filepath.Join(upper, "tutorial/docs/start/one-program.md")))
-	must(copyFile(os.Getenv("PLAYER"), filepath.Join(upper, "tutorial/player")))
+	for to, from := range files {
+		must(copyFile(from, filepath.Join(upper, to)))
+	}
 	must(syscall.Mount("overlay", root, "overlay", 0, "lowerdir=/,upperdir="+upper+",workdir="+work))
 	must(syscall.Mount("/dev", filepath.Join(root, "dev"), "", syscall.MS_BIND|syscall.MS_REC, ""))
 	must(syscall.Mount("proc", filepath.Join(root, "proc"), "proc", 0, ""))
@@ -266,18 +280,34 @@ func enterCopy(t *testing.T, dir string) {
 	}
 	must(syscall.Chroot(root))
 	must(os.Chdir("/"))
+	must(os.Setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin"))
+}
+
+// prepareApt makes the copy of the machine install Debian packages as a server does, and without a network.
+func prepareApt(t *testing.T) {
+	t.Helper()
 	// In a container, this policy script keeps packages from starting daemons.
 	os.Remove("/usr/sbin/policy-rc.d")
 	os.Remove("/sbin/runlevel")
 	// Packages also start no daemons unless there is a runlevel.
-	must(os.WriteFile("/sbin/runlevel", []byte("#!/bin/sh\necho N 2\n"), 0o755))
+	mustWrite(t, "/sbin/runlevel", "#!/bin/sh\necho N 2\n", 0o755)
 	// In a container, this setting deletes the packages in apt's cache.
 	os.Remove("/etc/apt/apt.conf.d/docker-clean")
 	// With this file, each installation spends seconds on indexing the man pages.
 	os.Remove("/var/lib/man-db/auto-update")
-	must(os.WriteFile("/etc/apt/apt.conf.d/zz-test", []byte(aptConfiguration), 0o644))
-	must(copyFile(debians, filepath.Join("/var/cache/apt/archives", filepath.Base(os.Getenv("DEBIANS")))))
-	must(os.Setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin"))
+	mustWrite(t, "/etc/apt/apt.conf.d/zz-test", aptConfiguration, 0o644)
+	cached := filepath.Join("/var/cache/apt/archives", filepath.Base(os.Getenv("DEBIANS")))
+	if err := copyFile(debians, cached); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// mustWrite writes a file, and creates its folder if necessary.
+func mustWrite(t *testing.T, name, text string, mode fs.FileMode) {
+	t.Helper()
+	if err := errors.Join(writeFile(name, []byte(text)), os.Chmod(name, mode)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // mustRun runs a command without input and returns its output. The test fails if the command does.

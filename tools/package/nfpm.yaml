@@ -18,6 +18,8 @@ description: |-
 
 provides: ["supervisor (= 4.2.5)"]
 conflicts: [supervisor]
+# dpkg and rpm remove Supervisor's package in favour of this one. For rpm, the word is Obsoletes.
+replaces: [supervisor]
 
 contents:
   - {src: "${TREE}/bin/supvisors", dst: /usr/bin/supvisors}
@@ -27,7 +29,17 @@ contents:
   - {src: supvisors, dst: /usr/bin/supvisorsflask, type: symlink}
   - {src: supvisors, dst: /usr/bin/echo_supervisord_conf, type: symlink}
 
-  - {src: "${STAGE}/package/supervisord.conf", dst: /etc/supervisor/supervisord.conf, type: config|noreplace, packager: rpm}
+  # rpm never writes a ghost file, and leaves it in place when it erases a former owner: Supervisor's package, or ours up to 0.5.
+  - {dst: /etc/supervisord.conf, type: ghost}
+  - {dst: /etc/supervisor/supervisord.conf, type: ghost}
+  - {dst: /etc/logrotate.d/supervisor, type: ghost}
+  # scripts/rpm-post writes the first of these, and copies the second if the host has no configuration.
+  - {dst: /etc/sysconfig/supvisors, type: ghost}
+  - {src: "${STAGE}/package/rpm/supervisord.conf", dst: /usr/share/supvisors/etc/supervisord.conf, packager: rpm}
+  - {dst: /etc/supervisord.d, type: dir, packager: rpm}
+  - {dst: /run/supervisor, type: dir, packager: rpm}
+  - {src: "${STAGE}/package/rpm/tmpfiles.conf", dst: /usr/lib/tmpfiles.d/supervisor.conf, packager: rpm}
+
   # For dpkg these belong to Debian's package, which it has a question about if ours differ. scripts/postinst puts them where there are none.
   - {src: "${STAGE}/package/supervisord.conf", dst: /usr/share/supvisors/etc/supervisor/supervisord.conf, packager: deb}
   - {src: "${STAGE}/package/supervisor.default", dst: /usr/share/supvisors/etc/default/supervisor, packager: deb}
@@ -35,8 +47,10 @@ contents:
   - {dst: /etc/supervisor/conf.d, type: dir}
   - {dst: /var/log/supervisor, type: dir}
 
-  - {src: "${STAGE}/package/supervisor.service", dst: /usr/lib/systemd/system/supervisor.service}
+  - {src: "${STAGE}/package/supervisor.service", dst: /usr/lib/systemd/system/supervisor.service, packager: deb}
   - {src: "${STAGE}/package/supervisor.service", dst: /usr/share/supvisors/supervisor.service, packager: deb} # scripts/postinst says why
+  - {src: "${STAGE}/package/rpm/supervisor.service", dst: /usr/lib/systemd/system/supervisor.service, packager: rpm} # from writeRPMUnit
+  - {src: supervisor.service, dst: /usr/lib/systemd/system/supervisord.service, type: symlink, packager: rpm}
 
   - {src: "${STAGE}/man/*.gz", dst: /usr/share/man/man1}
   - {src: supvisors.1.gz, dst: /usr/share/man/man1/pidproxy.1.gz, type: symlink}
@@ -54,8 +68,6 @@ contents:
 
 overrides:
   deb:
-    # dpkg removes Debian's package in favour of this one; rpm's meaning of the same word would do so on every update
-    replaces: [supervisor]
     depends: [ca-certificates, passwd]
     scripts:
       postinstall: ${STAGE}/package/scripts/postinst
@@ -65,9 +77,12 @@ overrides:
     provides: ["supervisor = 4.2.5"]
     depends: [ca-certificates, shadow-utils, systemd]
     scripts:
+      preinstall: ${STAGE}/package/scripts/rpm-pre
       postinstall: ${STAGE}/package/scripts/rpm-post
       preremove: ${STAGE}/package/scripts/rpm-preun
       postremove: ${STAGE}/package/scripts/rpm-postun
 rpm:
+  scripts:
+    posttrans: ${STAGE}/package/scripts/rpm-posttrans
   buildhost: localhost
   summary: process control system, alone or as a cluster

@@ -20,6 +20,9 @@ func preparePackages(root, stage, tree string) error {
 	if err := os.CopyFS(filepath.Join(stage, "package"), os.DirFS(sourceDir(root))); err != nil {
 		return err
 	}
+	if err := writeRPMUnit(filepath.Join(stage, "package")); err != nil {
+		return err
+	}
 	pages, err := filepath.Glob(filepath.Join(tree, "man", "man1", "*"))
 	if err != nil {
 		return err
@@ -30,6 +33,20 @@ func preparePackages(root, stage, tree string) error {
 		}
 	}
 	return nil
+}
+
+// writeRPMUnit derives the systemd unit of the .rpm from that of the .deb, both in dir. The path of the configuration
+// differs among hosts with the .rpm, so the unit reads it from the file that scripts/rpm-post writes.
+func writeRPMUnit(dir string) error {
+	unit, err := os.ReadFile(filepath.Join(dir, "supervisor.service"))
+	if err != nil {
+		return err
+	}
+	replacer := strings.NewReplacer(
+		"[Service]\n", "[Service]\nEnvironmentFile=/etc/sysconfig/supvisors\n",
+		"/etc/supervisor/supervisord.conf", "${SUPVISORS_CONFIG}",
+	)
+	return writeFile(filepath.Join(dir, "rpm", "supervisor.service"), []byte(replacer.Replace(string(unit))))
 }
 
 // writePackages builds the .deb and the .rpm that nfpm.yaml describes from the files in tree.
