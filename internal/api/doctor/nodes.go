@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -168,6 +171,16 @@ func advisePort(from, to *cluster.InstanceView) string {
 	return fmt.Sprintf("let %s connect to port %d of %s", from.Nick, to.Port, to.Host)
 }
 
+// mayHaveMoved reports whether a connection test has found no host under the name of a node. A host that refuses the
+// connection does exist.
+func mayHaveMoved(i *cluster.InstanceView, err error) bool {
+	if _, parseErr := netip.ParseAddr(i.Host); parseErr == nil {
+		return false
+	}
+	_, isUnresolved := errors.AsType[*net.DNSError](err)
+	return isUnresolved || errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH)
+}
+
 func unixSeconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
 
 // diagnoseAbsentNode explains why a configured node does not participate in the cluster. err is the result of a
@@ -178,6 +191,9 @@ func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Pro
 	isAlive := errors.Is(err, gossip.ErrOneWay) || v.IsBehindCut(i)
 	if !isAlive {
 		p.Hint = "start supervisord there, and " + p.Hint
+	}
+	if !isAlive && mayHaveMoved(i, err) {
+		p.Hint += "; if its address has changed, let the name " + i.Host + " resolve to the new one"
 	}
 	if !isAlive && self.Modes.Discovery {
 		p.Hint += "; if it is gone for good, run supervisorctl remove-node " + i.Nick + " to end its membership"

@@ -63,15 +63,23 @@ func (m *Membership) isReached() bool {
 	return m.logServer.wasFollowed.Load() && len(m.logServer.followers()) > 0
 }
 
-// peerAddrs returns the IP addresses of the members, followed by those of the configured and remembered peers.
+// peerAddrs returns the IP addresses of the peers whose routes suggest an address for this node. The addresses that peers
+// advertise are guesses too, so if any peer responds, only the addresses at which peers respond count.
 func (m *Membership) peerAddrs() []netip.Addr {
-	var addrs []netip.Addr
+	addrs, responsive := m.rejoiner.knownAddrs()
 	for _, member := range m.Members() {
-		if addr, err := netip.ParseAddrPort(member.Addr); err == nil {
+		addr, err := netip.ParseAddrPort(member.Addr)
+		if err == nil && member.StreamUp {
+			responsive = append(responsive, addr.Addr())
+		} else if err == nil {
 			addrs = append(addrs, addr.Addr())
 		}
 	}
-	return append(addrs, m.rejoiner.knownAddrs()...)
+	if len(responsive) > 0 {
+		addrs = responsive
+	}
+	slices.SortFunc(addrs, netip.Addr.Compare)
+	return slices.Compact(addrs)
 }
 
 // watchAddress keeps the advertised address of this node up to date until Shutdown.

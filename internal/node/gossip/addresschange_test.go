@@ -185,3 +185,42 @@ func TestRejoinByNameAndLastAddress(t *testing.T) {
 		}
 	})
 }
+
+// Both nodes advertise a second network that does not connect them, and have stored each other's addresses there. They
+// move to the network on which they find each other by name.
+func TestChooseRouteToResponsivePeer(t *testing.T) {
+	bubble(t, 2, func(t *testing.T, c *testCluster) {
+		isolated := func(i int) netip.AddrPort { return netip.MustParseAddrPort(fmt.Sprintf("192.168.9.%d:9001", i)) }
+		c.edit = func(i int, cfg *Config) {
+			other := 3 - i
+			cfg.Advertise = isolated(i)
+			cfg.Peers = []Peer{{Name: testName(other), Addr: isolated(other).String()}}
+			sources := map[netip.Addr]netip.Addr{
+				isolated(other).Addr(): isolated(i).Addr(),
+				testAddr(other).Addr(): testAddr(i).Addr(),
+			}
+			cfg.HostWatcher = &HostWatcher{
+				Changes: func(context.Context) (<-chan struct{}, error) { return nil, nil },
+				Lookup: func(_ context.Context, _ string, peers []netip.Addr) (HostAddresses, error) {
+					h := HostAddresses{Interfaces: []netip.Addr{isolated(i).Addr(), testAddr(i).Addr()}, HasPeers: true}
+					for _, peer := range peers {
+						h.Routes = append(h.Routes, sources[peer])
+					}
+					return h, nil
+				},
+			}
+		}
+		members := []*Membership{c.start(1, "A").member, c.start(2, "A").member}
+		for range 12 {
+			settle(5 * time.Second)
+			for _, m := range members {
+				m.Tick()
+			}
+		}
+		for i, m := range members {
+			if m.CurrentAddr() != testAddr(i+1) || !m.isReached() {
+				t.Errorf("node %d is at %s, and isReached is %v", i+1, m.CurrentAddr(), m.isReached())
+			}
+		}
+	})
+}

@@ -14,6 +14,8 @@ type HostAddresses struct {
 	Resolved []netip.Addr
 	// Routes lists the source addresses of the packets that the host would send to its peers.
 	Routes []netip.Addr
+	// DefaultRoute is the source address of the packets that take the default route, or the zero Addr.
+	DefaultRoute netip.Addr
 	// HasPeers is true if the address of a peer on another host is known, even if no route leads there.
 	HasPeers bool
 }
@@ -33,8 +35,8 @@ type advertisement struct {
 
 // choose returns the address for a node that no peer reaches. It prefers the addresses of the host's name to those on
 // the routes to the peers, and an address that is both to all others. Any other address of the host may belong to a
-// local bridge, such as Docker's, and is only the last resort of a node that starts or has no peers. If the host has no
-// usable address, choose returns the current one.
+// local bridge, such as Docker's, and is only the last resort of a node that starts or has no peers: first the address
+// on the default route, then any. If the host has no usable address, choose returns the current one.
 func (h HostAddresses) choose(current advertisement) netip.Addr {
 	routes := usableAddrs(h.Routes)
 	if current.addr.IsValid() {
@@ -53,7 +55,7 @@ func (h HostAddresses) choose(current advertisement) netip.Addr {
 			return bestAddr(candidates)
 		}
 	}
-	return cmp.Or(bestAddr(usableAddrs(h.Interfaces)), current.addr)
+	return cmp.Or(bestAddr(usableAddrs(append([]netip.Addr{h.DefaultRoute}, h.Interfaces...))), current.addr)
 }
 
 // namedAddrs returns the addresses of the host's name that peers may be able to reach.

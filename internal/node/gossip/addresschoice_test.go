@@ -23,6 +23,7 @@ func TestChoose(t *testing.T) {
 		what               string
 		current            advertisement
 		own, named, routes string
+		defaultRoute       string
 		isAlone            bool
 		want               string
 	}{
@@ -43,6 +44,8 @@ func TestChoose(t *testing.T) {
 		{what: "no peer is known", current: proven("10.0.0.2"), own: "127.0.0.1 10.0.0.3", isAlone: true, want: "10.0.0.3"},
 		{what: "no peer is known, and the network came after the bridge", current: guessed("172.17.0.1"),
 			own: "127.0.0.1 10.0.0.3 172.17.0.1", isAlone: true, want: "10.0.0.3"},
+		{what: "no peer is known, and the bridge is the first interface",
+			own: "172.17.0.1 10.0.0.3", defaultRoute: "10.0.0.3", isAlone: true, want: "10.0.0.3"},
 		{what: "two interfaces: the peers are behind one", current: proven("10.0.0.2"),
 			own: "192.168.0.9 10.0.0.3", named: "127.0.1.1", routes: "10.0.0.3", want: "10.0.0.3"},
 		{what: "two interfaces: the name decides", current: proven("10.0.0.2"),
@@ -75,10 +78,11 @@ func TestChoose(t *testing.T) {
 			own: "172.17.0.2", named: "192.0.2.7", routes: "172.17.0.2", want: "192.0.2.7"},
 	} {
 		h := HostAddresses{
-			Interfaces: parseAddrs(c.own),
-			Resolved:   parseAddrs(c.named),
-			Routes:     parseAddrs(c.routes),
-			HasPeers:   !c.isAlone,
+			Interfaces:   parseAddrs(c.own),
+			Resolved:     parseAddrs(c.named),
+			Routes:       parseAddrs(c.routes),
+			HasPeers:     !c.isAlone,
+			DefaultRoute: bestAddr(parseAddrs(c.defaultRoute)),
 		}
 		if got := h.choose(c.current); got.String() != c.want {
 			t.Errorf("%s: got %s, want %s", c.what, got, c.want)

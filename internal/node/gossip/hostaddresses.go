@@ -27,6 +27,9 @@ func NewHostWatcher(name string, bound net.Addr) *HostWatcher {
 	return h
 }
 
+// farAddr is reserved for documentation, so the route to it is normally the default route. Nothing is sent there.
+var farAddr = netip.AddrFrom4([4]byte{203, 0, 113, 1})
+
 // lookupHostAddresses implements HostWatcher.Lookup.
 func lookupHostAddresses(ctx context.Context, name string, peers []netip.Addr) (h HostAddresses, err error) {
 	interfaces, err := net.InterfaceAddrs()
@@ -44,6 +47,7 @@ func lookupHostAddresses(ctx context.Context, name string, peers []netip.Addr) (
 			h.Resolved = append(h.Resolved, ip.Unmap())
 		}
 	}
+	h.DefaultRoute, _ = routeSource(farAddr)
 	for _, peer := range peers {
 		// The route to an address of this host says nothing. A peer may have advertised its Docker bridge, which has
 		// the same address on every host.

@@ -65,6 +65,9 @@ type rejoinState struct {
 	isConfigured bool // isConfigured is true if the entry comes from Config.Peers, and is never removed.
 	// resolved lists the addresses that the entry last resolved to.
 	resolved []netip.AddrPort
+	// joined is the address at which the latest successful attempt found a node, at the time joinedAt.
+	joined   netip.Addr
+	joinedAt time.Time
 }
 
 func newRejoiner(
@@ -132,18 +135,28 @@ func (r *rejoiner) removeUnlessConfigured(p Peer) {
 	}
 }
 
-// knownAddrs returns the IP addresses at which peers may be found, in ascending order.
-func (r *rejoiner) knownAddrs() []netip.Addr {
+// knownAddrs returns the IP addresses at which peers may be found, and those at which peers have responded in the last
+// rounds of attempts.
+func (r *rejoiner) knownAddrs() (all, responsive []netip.Addr) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var addrs []netip.Addr
 	for _, state := range r.peers {
 		for _, addr := range state.resolved {
-			addrs = append(addrs, addr.Addr())
+			all = append(all, addr.Addr())
+		}
+		if state.joined.IsValid() && time.Since(state.joinedAt) < 2*r.cfg.Timings.Rejoin {
+			responsive = append(responsive, state.joined)
 		}
 	}
-	slices.SortFunc(addrs, netip.Addr.Compare)
-	return slices.Compact(addrs)
+	return all, responsive
+}
+
+func (r *rejoiner) recordJoined(p Peer, addr netip.AddrPort) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if state := r.peers[p]; state != nil {
+		state.joined, state.joinedAt = addr.Addr(), time.Now()
+	}
 }
 
 // recordResolved stores the addresses that an entry has resolved to. It returns those that have no entry of their own,
@@ -245,6 +258,9 @@ func (r *rejoiner) tryPeer(ctx context.Context, p Peer) error {
 		// If beforeJoin was slow, another attempt may have found the peer in the meantime.
 		if err == nil && !r.isMemberAt(addr) {
 			err = r.join(addr)
+		}
+		if err == nil {
+			r.recordJoined(p, addr)
 		}
 		if err == nil && p.Name != "" {
 			return nil
