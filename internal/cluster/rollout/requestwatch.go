@@ -10,7 +10,7 @@ import (
 // timeoutReportDelay is how long it may take until the counts of the ingress show that a request has timed out.
 const timeoutReportDelay = 5 * time.Second
 
-// A RequestWatch decides whether visitors' requests fail the new version of one program on one node. The version fails
+// A RequestWatch decides for one node whether visitors' requests fail the new version of one program. The version fails
 // at once if it does worse than old replicas in the same seconds. Any other sign may have a cause outside the version,
 // such as a scanner, and must come again in a second look. The zero value is ready to use.
 type RequestWatch struct {
@@ -23,10 +23,12 @@ type RequestWatch struct {
 	soaked uint64
 	// hasSoakEnded is true from EndSoak until its verdict.
 	hasSoakEnded bool
-	look         secondLook
-	paces        failurePaces
-	warnings     []string
-	pairs        requestPairs
+	// isReviewDue is true from Review until the next step.
+	isReviewDue bool
+	look        secondLook
+	paces       failurePaces
+	warnings    []string
+	pairs       requestPairs
 }
 
 // EndSoak asks for a verdict on all requests that have begun until now.
@@ -37,23 +39,31 @@ func (w *RequestWatch) EndSoak(now time.Time) {
 	}
 }
 
+// Review asks for a verdict on the requests that have ended. On a quiet site, the first ones may come after the soak.
+func (w *RequestWatch) Review() { w.isReviewDue = true }
+
 // IsPending reports whether Step has yet to give the verdict on an ended soak or on a second look.
 func (w *RequestWatch) IsPending() bool { return !w.ends.IsZero() }
 
 // IsLookingAgain reports whether a second look is planned or under way.
 func (w *RequestWatch) IsLookingAgain() bool { return w.look.exists() && !w.look.hasPassed }
 
-// NeedsBaseline reports whether Step needs the fields of total that describe the previous version.
+// NeedsBaseline reports whether Step needs the fields of total that describe the previous version, and fresh counts from
+// the other nodes. Otherwise, their latest known counts are enough.
 func (w *RequestWatch) NeedsBaseline(total RequestTally) bool {
 	t := total.since(w.base)
 	judgesTimeouts := w.IsPending() || w.look.exists()
 	hasTimeoutsToJudge := judgesTimeouts && t.Timeouts > 0
-	exceedsTolerance := float64(t.Failed+t.LeftEarly+t.Doubtful) > toleratedShare*float64(t.Ended)
-	return w.IsLookingAgain() || hasTimeoutsToJudge || exceedsTolerance
+	exceedsTolerance := func(t RequestTally) bool {
+		return float64(t.Failed+t.LeftEarly+t.Doubtful) > toleratedShare*float64(t.Ended)
+	}
+	return w.IsLookingAgain() || hasTimeoutsToJudge || exceedsTolerance(t) || exceedsTolerance(t.onAllNodes())
 }
 
 // Step takes the total of the version's requests, about once a second. It returns a *RequestsError if the version is bad.
 func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout time.Duration) error {
+	isReview := w.isReviewDue
+	w.isReviewDue = false
 	if total.IsInMaintenance {
 		w.beginPeriod(total)
 		return nil
@@ -89,14 +99,14 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 		w.soaked = cmp.Or(w.soaked, t.Ended+uint64(t.Open))
 		t.Soaked, t.IsWaiting = w.soaked, mayWait && t.hasOpenSince(now.Sub(w.ends))
 	}
-	switch found, reason := t.findSigns(isOver, w.look.suspected); {
+	switch evidence, found, reason := w.findSigns(t, isOver, isReview); {
 	case found&w.look.suspected != 0:
 		const repeated = "requests had failed earlier, and failed again in a second look"
-		return &RequestsError{Tally: t, Reason: joinClauses(reason, repeated)}
+		return &RequestsError{Tally: evidence, Reason: joinClauses(reason, repeated)}
 	case found != 0: // Each further look adds a kind of sign, so the looks come to an end.
 		w.look = secondLook{
 			suspected: w.look.suspected | found,
-			suspicion: joinClauses(t.String(), reason),
+			suspicion: joinClauses(evidence.String(), reason),
 			begins:    now.Add(secondLookDelay),
 		}
 		w.ends = w.look.begins.Add(minQuietTime)
@@ -111,6 +121,29 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 	return nil
 }
 
+// findSigns returns the signs of a bad version, with the tally that shows them. The node's own requests count alone, so
+// that other nodes do not hide a fault of this host. Failures also count on all nodes together, because each node of a
+// quiet site sees too few of them. A soak in which every request has failed gets a second look, however few they were.
+func (w *RequestWatch) findSigns(
+	t RequestTally, isOver, isReview bool,
+) (evidence RequestTally, found signs, reason string) {
+	if found, reason = t.findSigns(isOver, w.look.suspected); found != 0 {
+		return t, found, reason
+	}
+	all, scope := t.onAllNodes(), ""
+	if t.Elsewhere.Ended > 0 {
+		scope = "these are the requests on all nodes"
+	}
+	isFinal := isOver && !t.IsWaiting
+	switch hasMany, text := all.hasManyFailures(isFinal); {
+	case hasMany:
+		return all, manyFailures | someFailures, joinClauses(scope, text)
+	case (isFinal || isReview) && !w.look.exists() && all.hasOnlyFailures():
+		return all, someFailures, scope
+	}
+	return t, 0, ""
+}
+
 // extendOrPassLook decides on a second look whose requests, which are in t, have shown no sign so far.
 func (w *RequestWatch) extendOrPassLook(now time.Time, t RequestTally) {
 	if left := w.look.timeLeft(now, t, w.paces); left > 0 {
@@ -118,7 +151,7 @@ func (w *RequestWatch) extendOrPassLook(now time.Time, t RequestTally) {
 		w.ends, w.soaked, w.look.hasPassed = now.Add(min(left, minQuietTime)), 0, false
 		return
 	}
-	w.warnings = []string{w.look.warn(t)}
+	w.warnings = []string{w.look.warn(t.onAllNodes())}
 	if w.hasSoakEnded {
 		w.beginPeriod(w.latest)
 		return

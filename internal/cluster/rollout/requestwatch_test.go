@@ -155,3 +155,93 @@ func TestSecondLookEndsWithAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestSoakWithOnlyFailuresGetsSecondLook(t *testing.T) {
+	fail := func(t *RequestTally, n uint64) { t.visit(n, n, 0) }
+	for name, test := range map[string]struct {
+		visit func(second int, t *RequestTally)
+		ends  int
+		fails bool
+	}{
+		"an order every 7 s": {visit: func(s int, t *RequestTally) { fail(t, countIf(s%7 == 0, 1)) }, ends: 49, fails: true},
+		"lone failure":       {visit: func(s int, t *RequestTally) { fail(t, countIf(s == 3, 1)) }, ends: 25},
+		"four failures, and four more in the look": {
+			visit: func(s int, t *RequestTally) { fail(t, countIf(s == 9 || s == 16, 4)) }, ends: 26,
+		},
+		"outage at the end of the soak": {
+			visit: func(s int, t *RequestTally) { fail(t, countIf(s >= 10 && s < 15, 3)) }, ends: 25,
+		},
+		"lone failure, then impatient visitors": {ends: 40, visit: func(s int, t *RequestTally) {
+			fail(t, countIf(s == 3, 1))
+			t.LeftEarly += countIf(s == 16, 3)
+		}},
+		"a failure and a success": {ends: 10, visit: func(s int, t *RequestTally) {
+			t.visit(countIf(s == 1 || s == 9, 1), countIf(s == 1, 1), 0)
+		}},
+		"maintenance mode": {ends: 10, visit: func(s int, t *RequestTally) {
+			fail(t, countIf(s%7 == 0, 1))
+			t.IsInMaintenance = true
+		}},
+	} {
+		second, _, err := soakStory{soak: 10, visit: test.visit}.play()
+		if (err != nil) != test.fails || second != test.ends {
+			t.Errorf("%s: got %v in second %d, want failure %t in second %d", name, err, second, test.fails, test.ends)
+		}
+	}
+}
+
+func TestFailuresCountOnOneNodeAndOnAll(t *testing.T) {
+	visitElsewhere := func(t *RequestTally, requests, failed uint64) {
+		t.Elsewhere.Ended += requests
+		t.Elsewhere.Failed += failed
+	}
+	for name, test := range map[string]struct {
+		visit func(second int, t *RequestTally)
+		ends  int
+		want  string
+	}{
+		"an order every 8 s, of which this node gets one": {
+			visit: func(s int, t *RequestTally) {
+				t.visit(countIf(s == 8, 1), countIf(s == 8, 1), 0)
+				visitElsewhere(t, countIf(s > 8 && s%8 == 0, 1), countIf(s > 8 && s%8 == 0, 1))
+			},
+			ends: 48,
+			want: "5 of 5 requests failed (previous version: 0.0%); these are the requests on all nodes",
+		},
+		"half of the requests fail, too few on each node": {
+			visit: func(s int, t *RequestTally) {
+				t.visit(countIf(s%4 == 0, 2), countIf(s%4 == 0, 1), 0)
+				visitElsewhere(t, countIf(s%4 == 0, 4), countIf(s%4 == 0, 2))
+			},
+			ends: 20,
+			want: "6 of 12 requests failed",
+		},
+		"only this host is broken": {
+			visit: func(_ int, t *RequestTally) {
+				t.visit(5, 5, 0)
+				visitElsewhere(t, 500, 0)
+			},
+			ends: 7,
+			want: "5 of 5 requests failed (previous version: 0.0%); requests had failed earlier",
+		},
+		"a lone failure, and a success elsewhere": {
+			visit: func(s int, t *RequestTally) {
+				t.visit(countIf(s == 1, 1), countIf(s == 1, 1), 0)
+				visitElsewhere(t, countIf(s == 5, 1), 0)
+			},
+			ends: 10,
+		},
+		"a scanner on all nodes": {
+			visit: func(s int, t *RequestTally) {
+				t.visit(countIf(s == 1, 3), countIf(s == 1, 3), 0)
+				visitElsewhere(t, countIf(s == 1, 6), countIf(s == 1, 6))
+			},
+			ends: 16,
+		},
+	} {
+		second, _, err := soakStory{soak: 10, visit: test.visit}.play()
+		if (err != nil) != (test.want != "") || err != nil && !strings.Contains(err.Error(), test.want) || second != test.ends {
+			t.Errorf("%s: got %v in second %d, want %q in second %d", name, err, second, test.want, test.ends)
+		}
+	}
+}

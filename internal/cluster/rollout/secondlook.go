@@ -34,10 +34,11 @@ func (l secondLook) exists() bool { return l.suspected != 0 }
 // timeLeft returns how long the look still waits for failures. t has the requests since the look began. A kind of
 // failure needs no wait once it has come often enough for a verdict.
 func (l secondLook) timeLeft(now time.Time, t RequestTally, paces failurePaces) (left time.Duration) {
-	failed, ended := t.countFailures(t.countsAbandoned(true))
-	mayBeHopeless := failed >= ended && failed < hopelessFailures && t.OldHasSuccesses
-	if t.Failed < minFailures || mayBeHopeless {
+	if t.needsMoreFailures() {
 		left = paces.failed.untilQuiet(now)
+	}
+	if t.onAllNodes().needsMoreFailures() {
+		left = max(left, paces.failedOnAllNodes.untilQuiet(now))
 	}
 	if l.suspected&stoppedServing != 0 && t.Served+t.Doubtful < hopelessFailures {
 		left = max(left, paces.doubtful.untilQuiet(now))
@@ -46,6 +47,13 @@ func (l secondLook) timeLeft(now time.Time, t RequestTally, paces failurePaces) 
 		left = max(left, paces.leftEarly.untilQuiet(now))
 	}
 	return min(left, maxSecondLook-now.Sub(l.begins))
+}
+
+// needsMoreFailures reports whether too few requests have failed to decide a second look.
+func (t RequestTally) needsMoreFailures() bool {
+	failed, ended := t.countFailures(t.countsAbandoned(true))
+	mayBeHopeless := failed >= ended && failed < hopelessFailures && t.OldHasSuccesses
+	return t.Failed < minFailures || mayBeHopeless
 }
 
 // warn describes a look that has not confirmed its signs. t has the requests since the look began.
@@ -59,11 +67,12 @@ func (l secondLook) warn(t RequestTally) string {
 
 // failurePaces measures the frequency of each kind of request that can indicate a bad version. It includes the requests
 // from before a second look, because they show how long to wait for the next failure.
-type failurePaces struct{ failed, doubtful, leftEarly failurePace }
+type failurePaces struct{ failed, failedOnAllNodes, doubtful, leftEarly failurePace }
 
 // add records the requests that have ended since the previous call.
 func (p *failurePaces) add(now time.Time, t RequestTally) {
 	p.failed.add(now, t.Failed)
+	p.failedOnAllNodes.add(now, t.onAllNodes().Failed)
 	p.doubtful.add(now, t.Doubtful)
 	p.leftEarly.add(now, t.LeftEarly)
 }

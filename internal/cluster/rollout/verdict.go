@@ -51,6 +51,8 @@ type RequestTally struct {
 	IsStale bool
 	// Paths lists the most frequent requests that have failed, were doubtful or were left early. It may be empty.
 	Paths string
+	// Elsewhere counts the requests to the new version on the other nodes. The other fields omit them.
+	Elsewhere RequestCounts
 
 	// Soaked is the number of requests that had begun when the soak time ended. If it is 0, Ended stands in for it.
 	Soaked uint64
@@ -78,8 +80,28 @@ type RequestTally struct {
 	IsInMaintenance bool
 }
 
+// RequestCounts has those fields of a RequestTally that decide whether too many requests have failed.
+type RequestCounts struct {
+	Ended, Failed, Abandoned uint64
+	Open                     int
+}
+
+// onAllNodes returns the tally with the counts of the other nodes added.
+func (t RequestTally) onAllNodes() RequestTally {
+	t.Ended += t.Elsewhere.Ended
+	t.Failed += t.Elsewhere.Failed
+	t.Abandoned += t.Elsewhere.Abandoned
+	t.Open += t.Elsewhere.Open
+	t.Elsewhere = RequestCounts{}
+	t.Ended = max(t.Ended, t.Failed) // A response can break long after it was counted.
+	return t
+}
+
 // since returns the tally of the requests that have ended after an earlier tally.
 func (t RequestTally) since(earlier RequestTally) RequestTally {
+	t.Elsewhere.Ended -= min(t.Elsewhere.Ended, earlier.Elsewhere.Ended)
+	t.Elsewhere.Failed -= min(t.Elsewhere.Failed, earlier.Elsewhere.Failed)
+	t.Elsewhere.Abandoned -= min(t.Elsewhere.Abandoned, earlier.Elsewhere.Abandoned)
 	t.OldEnded -= min(t.OldEnded, earlier.OldEnded)
 	t.OldFailed -= min(t.OldFailed, earlier.OldFailed)
 	if t.Ended < earlier.Ended || t.Failed < earlier.Failed { // The counts begin anew if the version had no replica.
@@ -104,6 +126,9 @@ const (
 	manyFailures signs = 1 << iota
 	stoppedServing
 	newTimeouts
+	// someFailures is enough to begin a second look if no request has succeeded. In that look, it shows only together
+	// with manyFailures, and only after at least minFailures failures.
+	someFailures
 )
 
 // findSigns returns the signs of a bad version, and describes the first unless String does so. isOver is true after the
@@ -116,11 +141,9 @@ func (t RequestTally) findSigns(isOver bool, suspected signs) (found signs, reas
 		found |= sign
 	}
 	isFinal := isOver && !t.IsWaiting
-	switch failed, ended := t.countFailures(t.countsAbandoned(isFinal)); {
-	case exceedsShare(float64(failed), float64(ended), t.OldShare):
-		add(manyFailures, "")
-	case failed >= hopelessFailures && failed >= ended && t.OldHasSuccesses:
-		add(manyFailures, "none has succeeded, while the previous version has successes")
+	switch hasMany, text := t.hasManyFailures(isFinal); {
+	case hasMany:
+		add(manyFailures|someFailures, text)
 	case isFinal && !t.hasResponse() && t.Ended+t.LeftEarly >= severalRequests && t.OldHasSuccesses:
 		add(manyFailures, fmt.Sprintf("it has answered none of %d requests, while the previous version answers",
 			t.Ended+t.LeftEarly))
@@ -138,6 +161,26 @@ func (t RequestTally) findSigns(isOver bool, suspected signs) (found signs, reas
 		add(newTimeouts, fmt.Sprintf("%d of the %d requests of the soak timed out", t.Timeouts, soaked))
 	}
 	return found, reason
+}
+
+// hasManyFailures reports whether enough requests have failed to reject the version. It gives the reason unless String
+// does so.
+func (t RequestTally) hasManyFailures(isFinal bool) (hasMany bool, reason string) {
+	switch failed, ended := t.countFailures(t.countsAbandoned(isFinal)); {
+	case exceedsShare(float64(failed), float64(ended), t.OldShare):
+		return true, ""
+	case failed >= hopelessFailures && failed >= ended && t.OldHasSuccesses:
+		return true, "none has succeeded, while the previous version has successes"
+	}
+	return false, ""
+}
+
+// hasOnlyFailures reports whether every request has failed, so that more such requests would reject the version. That
+// is not so if the previous version fails as well.
+func (t RequestTally) hasOnlyFailures() bool {
+	failed, ended := t.countFailures(t.countsAbandoned(true))
+	isOldBetter := t.OldHasSuccesses || exceedsShare(minFailures, minFailures, t.OldShare)
+	return failed > 0 && failed >= ended && isOldBetter
 }
 
 func (t RequestTally) countFailures(countsAbandoned bool) (failed, ended uint64) {

@@ -3,6 +3,7 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -31,7 +33,7 @@ func findJudgedPrograms(v *cluster.View, o *rollout.Request) (programs []process
 	return programs
 }
 
-// requestJudge judges a version by the requests to its replicas on this node. The zero value judges no program.
+// requestJudge gives this node's verdict on the requests to a version. The zero value judges no program.
 type requestJudge struct {
 	programs []process.Namespec
 	source   requestSource
@@ -43,7 +45,32 @@ type programWatch struct {
 	mu sync.Mutex
 	rollout.RequestWatch
 	// reported is the number of failed requests in the latest note about the program.
-	reported uint64
+	reported  uint64
+	elsewhere peerMeter
+}
+
+// A peerMeter adds up the requests to the new version on the other nodes.
+type peerMeter struct {
+	sum route.ReplicaCounts
+	// latest has the previous readings by node. It is nil before the first update.
+	latest map[string]route.ReplicaCounts
+}
+
+// update takes the readings of the nodes that have responded. It omits what a node has counted while it did not respond,
+// because failures from before a second look must not count in that look.
+func (m *peerMeter) update(readings map[string]route.ReplicaCounts) {
+	m.sum.Open = 0
+	for node, reading := range readings {
+		if earlier, hasResponded := m.latest[node]; hasResponded || m.latest == nil {
+			m.sum.Add(reading.Since(earlier))
+		}
+	}
+	m.latest = make(map[string]route.ReplicaCounts, len(readings))
+	maps.Copy(m.latest, readings)
+}
+
+func (m *peerMeter) counts() rollout.RequestCounts {
+	return rollout.RequestCounts{Ended: m.sum.Requests, Failed: m.sum.Failed, Abandoned: m.sum.Abandoned, Open: m.sum.Open}
 }
 
 func newRequestJudge(programs []process.Namespec, source requestSource) requestJudge {
@@ -61,6 +88,8 @@ type requestSource interface {
 	// countRequests counts the requests to the local replicas of the new version. It does not set the fields that
 	// describe the previous version.
 	countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally
+	// countElsewhere counts the requests to the new version on each other node that responds with its latest counts.
+	countElsewhere(ctx context.Context, program process.Namespec) map[string]route.ReplicaCounts
 	// addBaseline sets the fields of tally that describe the previous version. It may have to query the other nodes.
 	addBaseline(ctx context.Context, tally *rollout.RequestTally)
 	// announceWait reports to the user what the roll-out is waiting for. A repeated message is not reported again.
@@ -81,7 +110,10 @@ func (j requestJudge) step(ctx context.Context, program process.Namespec, isAwai
 	defer w.mu.Unlock()
 	now := time.Now()
 	tally := j.source.countRequests(ctx, program)
+	tally.Elsewhere = w.elsewhere.counts()
 	if w.NeedsBaseline(tally) {
+		w.elsewhere.update(j.source.countElsewhere(ctx, program))
+		tally.Elsewhere = w.elsewhere.counts()
 		j.source.addBaseline(ctx, &tally)
 	}
 	if ctx.Err() != nil { // The tally may be incomplete.
@@ -107,7 +139,14 @@ func (j requestJudge) watch(ctx context.Context, failed <-chan struct{}) error {
 }
 
 // judge returns the verdict on the requests that have ended. It waits for a second look if they call for one.
-func (j requestJudge) judge(ctx context.Context) error { return j.stepUntil(ctx, nil, true) }
+func (j requestJudge) judge(ctx context.Context) error {
+	for _, w := range j.watches {
+		w.mu.Lock()
+		w.Review()
+		w.mu.Unlock()
+	}
+	return j.stepUntil(ctx, nil, true)
+}
 
 // conclude gives the verdict at the end of the soak time, unless the channel failed is closed first. Unlike judge, it
 // always waits for the open requests.

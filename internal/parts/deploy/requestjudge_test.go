@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -29,6 +30,10 @@ func (s scriptedRequests) addBaseline(_ context.Context, tally *rollout.RequestT
 }
 
 func (s scriptedRequests) announceWait(string) {}
+
+func (s scriptedRequests) countElsewhere(context.Context, process.Namespec) map[string]route.ReplicaCounts {
+	return nil
+}
 
 func (s scriptedRequests) countRequests(context.Context, process.Namespec) rollout.RequestTally {
 	if time.Now().Before(s.changesAt) {
@@ -79,6 +84,39 @@ func TestLastJudgementWaitsForSecondLook(t *testing.T) {
 			t.Errorf("got %v and %q, want a warning with the path", err, notes)
 		}
 	})
+}
+
+func TestLastJudgementLooksAgainAtLoneFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := scriptedRequests{later: rollout.RequestTally{Ended: 1, Failed: 1}}
+		judge := newRequestJudge([]process.Namespec{{Group: "shop", Process: "web"}}, source)
+		began := time.Now()
+		if err := judge.judge(t.Context()); err != nil || time.Since(began) != 15*time.Second {
+			t.Errorf("got %v after %v, want a second look that passes", err, time.Since(began))
+		}
+	})
+}
+
+func TestPeerMeterOmitsCountsOfSilentNode(t *testing.T) {
+	type readings = map[string]route.ReplicaCounts
+	failed := func(n uint64) route.ReplicaCounts { return route.ReplicaCounts{Requests: n, Failed: n} }
+	var m peerMeter
+	for i, step := range []struct {
+		readings readings
+		want     uint64
+	}{
+		{readings: readings{"n2": failed(1), "n3": failed(2)}, want: 3},
+		{readings: readings{"n2": failed(2)}, want: 4},
+		{readings: readings{"n2": failed(2), "n3": failed(20), "n4": failed(20)}, want: 4},
+		{readings: readings{"n2": failed(2), "n3": failed(21), "n4": failed(21)}, want: 6},
+		{want: 6},
+		{readings: readings{"n2": failed(20)}, want: 6},
+	} {
+		m.update(step.readings)
+		if got := m.counts(); got != (rollout.RequestCounts{Ended: step.want, Failed: step.want}) {
+			t.Errorf("step %d: got %+v, want %d failures", i, got, step.want)
+		}
+	}
 }
 
 func TestLateTimeoutsAreReportedOnce(t *testing.T) {

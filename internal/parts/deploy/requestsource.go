@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // Traffic has the counts of the requests to the programs with a domain.
@@ -55,19 +56,37 @@ func (s rolloutRequests) findTimeout(program process.Namespec) (timeout time.Dur
 	return timeout, isHere
 }
 
-// countRequests counts the requests to the new version on this node, except for spares that the roll-out has dropped.
 func (s rolloutRequests) countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
-	dropped := rolloutFor(s.driver.snapshot().Rollouts, s.rollout.Subject).DroppedSpares
 	replicas, isStale := s.driver.deps.Traffic.LocalReplicas(ctx, program, s.rollout.To.Number)
-	var sum route.ReplicaCounts
+	tally := newRequestTally(program, s.sumReplicas(replicas), isStale)
+	tally.Paths = strings.Join(s.driver.deps.Traffic.LocalPaths(program, s.rollout.To.Number), "; ")
+	return tally
+}
+
+func (s rolloutRequests) countElsewhere(ctx context.Context, program process.Namespec) map[string]route.ReplicaCounts {
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	d := s.driver
+	q := countsQuery{Program: program, Version: s.rollout.To.Number}
+	responses, _ := callNodes(ctx, d.peerClient, d.members(d.view()).up, countsPath, d.localCounts, q)
+	sums := map[string]route.ReplicaCounts{}
+	for node, response := range responses {
+		if !response.IsStale {
+			sums[node] = s.sumReplicas(response.Replicas)
+		}
+	}
+	return sums
+}
+
+// sumReplicas adds up the counts of replicas, except for spares that the roll-out has dropped.
+func (s rolloutRequests) sumReplicas(replicas []route.ReplicaCounts) (sum route.ReplicaCounts) {
+	dropped := rolloutFor(s.driver.snapshot().Rollouts, s.rollout.Subject).DroppedSpares
 	for _, c := range replicas {
 		if !slices.Contains(dropped, c.Replica) {
 			sum.Add(c)
 		}
 	}
-	tally := newRequestTally(program, sum, isStale)
-	tally.Paths = strings.Join(s.driver.deps.Traffic.LocalPaths(program, s.rollout.To.Number), "; ")
-	return tally
+	return sum
 }
 
 func newRequestTally(program process.Namespec, sum route.ReplicaCounts, isStale bool) rollout.RequestTally {
@@ -100,7 +119,8 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	tally.OldDoubtfulShare = outcomes.Doubtful.Share()
 	tally.SlowShare = outcomes.SlowShare()
 	tally.IgnoresAbandoned = outcomes.IsEstimate
-	tally.IsInMaintenance = tally.Failed > 0 && s.driver.newPageTrial(s.rollout).isInMaintenance(ctx, tally.Program)
+	hasFailures := tally.Failed+tally.Elsewhere.Failed > 0
+	tally.IsInMaintenance = hasFailures && s.driver.newPageTrial(s.rollout).isInMaintenance(ctx, tally.Program)
 }
 
 func (s rolloutRequests) announceWait(what string) {

@@ -109,6 +109,11 @@ func (s *restartRequests) countRequests(ctx context.Context, program process.Nam
 	return newRequestTally(program, s.soaked.counts(), s.soaked.isStale)
 }
 
+// countElsewhere returns nil, because a restart soaks a single replica, which countRequests reads on any node.
+func (s *restartRequests) countElsewhere(context.Context, process.Namespec) map[string]route.ReplicaCounts {
+	return nil
+}
+
 func (s *restartRequests) addBaseline(ctx context.Context, tally *rollout.RequestTally) {
 	s.read(ctx, s.old...)
 	var ever, during route.ReplicaCounts
