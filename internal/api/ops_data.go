@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/survey"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -112,6 +113,9 @@ func (o *operations) describeData(ctx context.Context, apps []ops.App) {
 		if data, isSticky := o.appData.SummarizeData(ctx, app.Name); isSticky {
 			if slices.ContainsFunc(o.scheduler.View().ProgramsOf(app.Name), couldSpread) {
 				apps[i].SpreadNote = ops.ExplainNoSpread(app.Name, data.Node)
+			}
+			if cause := o.scheduler.View().DataCause(app.Name); cause.IsKnown() {
+				apps[i].StickyNote = survey.ExplainStickiness(app.Name, data.Node, cause.Example)
 			}
 			apps[i].Data = data.Summary()
 			if data.Absence != "" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // This file shares the marks of sticky apps between the nodes, and derives the placements from them.
@@ -22,6 +23,8 @@ type appData struct {
 	placement sticky.Placement
 	// marks holds the marks of the reachable nodes, by nick.
 	marks map[string]sticky.Mark
+	// isWaived is true while a roll-out runs the app without its data. The placement is then zero.
+	isWaived bool
 }
 
 func (s *replicaScheduler) handleLocalDataMark(ev LocalDataMark) {
@@ -99,7 +102,21 @@ func (s *replicaScheduler) decideData(app string) appData {
 			heard = mark.Known
 		}
 	}
-	return appData{placement: sticky.Decide(marks, heard), marks: marks}
+	placement := sticky.Decide(marks, heard)
+	if placement.IsSticky() && placement.Generation == findWaivedGeneration(s.plans, app) {
+		return appData{marks: marks, isWaived: true}
+	}
+	return appData{placement: placement, marks: marks}
+}
+
+// findWaivedGeneration returns the ReplicaPlan.WaivedGeneration that all programs of an app share.
+func findWaivedGeneration(plans map[process.Namespec]ReplicaPlan, app string) int64 {
+	for program, plan := range plans {
+		if program.Group == app && plan.WaivedGeneration > 0 {
+			return plan.WaivedGeneration
+		}
+	}
+	return 0
 }
 
 // hasForeignApp reports whether the mark of n may belong to another cluster's app of the same name, whose generations

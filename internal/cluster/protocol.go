@@ -26,6 +26,8 @@ const (
 	TicketsProtocol = 5
 	// EarlyStepsProtocol runs the new required steps of a set before the set restarts the later programs.
 	EarlyStepsProtocol = 5
+	// WaivedDataProtocol obeys ReplicaPlan.WaivedGeneration.
+	WaivedDataProtocol = 5
 
 	// CurrentProtocol is the protocol number of this release.
 	CurrentProtocol = TicketsProtocol

@@ -273,6 +273,11 @@ func (s *replicaScheduler) setPlans(plans []ReplicaPlan) {
 			s.touch(p)
 		}
 	}
+	for app := range s.data {
+		if findWaivedGeneration(before, app) != findWaivedGeneration(s.plans, app) {
+			s.staleData = append(s.staleData, app)
+		}
+	}
 }
 
 // trackReplica updates the program of a replica after its status on a node has changed. Either info may be nil.

@@ -63,6 +63,8 @@ type ReplicaPlan struct {
 	// ReplacesChildren is true if the running replicas must be replaced by Version. A node in Sick then counts as sick
 	// for as long as one of its replicas runs another version.
 	ReplacesChildren bool `json:"replaces_children,omitempty"`
+	// WaivedGeneration is a generation of the app's data without which the replicas may run, or 0.
+	WaivedGeneration int64 `json:"waived_generation,omitempty"`
 	// WaitsFor lists the rivals that must stop before a replica starts, and YieldsTo those for which a replica stops.
 	WaitsFor []Rival `json:"waits_for,omitempty"`
 	YieldsTo []Rival `json:"yields_to,omitempty"`

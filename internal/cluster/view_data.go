@@ -14,6 +14,14 @@ func (v *View) DataPlacement(app string) sticky.Placement { return v.data[app].p
 // DataMarks returns the marks of the reachable nodes for an app, by nick. The caller must not modify the map.
 func (v *View) DataMarks(app string) map[string]sticky.Mark { return v.data[app].marks }
 
+// DataCause returns the written files that make an app sticky. The result is not known if the app has another reason.
+func (v *View) DataCause(app string) sticky.Cause {
+	return sticky.FindCause(v.DataPlacement(app).Claim, v.DataMarks(app))
+}
+
+// IsDataWaived reports whether a roll-out lets an app run anywhere, although the marks still name its data node.
+func (v *View) IsDataWaived(app string) bool { return v.data[app].isWaived }
+
 // HasDataMarks reports whether any node has a mark for any app.
 func (v *View) HasDataMarks() bool { return len(v.data) > 0 }
 

@@ -99,6 +99,9 @@ func (c *control) printApp(app ops.App, details map[string]operation.Program) {
 	if app.Data != "" {
 		c.printf("  %s", console.Sanitize(app.Data))
 	}
+	if app.StickyNote != "" {
+		c.printf("  note: %s", console.Sanitize(app.StickyNote))
+	}
 	for _, p := range app.Problems {
 		c.printProblem("  ", p.LinesWithNode())
 	}

@@ -51,12 +51,24 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 	}
 	if page, isTerminal := c.terminalPage(); isTerminal {
 		page.Problems(c.labelOutages(ctx, found))
-		return nil
+	} else {
+		for _, p := range found {
+			c.printProblem("", p.Lines(in.nodePrefix(p.Node)))
+		}
 	}
-	for _, p := range found {
-		c.printProblem("", p.Lines(in.nodePrefix(p.Node)))
+	if c.exitStatus <= exitGeneric { // Notes would distract from an error.
+		c.printStickyNotes(ctx)
 	}
 	return nil
+}
+
+// printStickyNotes names the files that have made apps sticky. That is no problem, because an app may need its files.
+func (c *control) printStickyNotes(ctx context.Context) {
+	for _, app := range c.fetchAppsForNotes(ctx, nil) {
+		if app.StickyNote != "" {
+			c.notef("note: %s", app.StickyNote)
+		}
+	}
 }
 
 // labelOutages applies view.LabelOutage for all apps. It fetches them only if a label may change.

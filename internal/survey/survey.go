@@ -1,5 +1,7 @@
 package survey
 
+import "slices"
+
 // SQLiteHeader begins each SQLite database.
 const SQLiteHeader = "SQLite format 3\x00"
 
@@ -53,7 +55,13 @@ type Finding struct {
 	Items []string `json:"items,omitempty"`
 	// Remedy is a clause that says how later versions can keep the files. It may be empty.
 	Remedy string `json:"remedy,omitempty"`
+	// Names has the exact names of the files, relative to the top of their place. If they are many, it has one name
+	// instead, which is their common folder followed by AllFiles. Only the node that has searched knows the names.
+	Names []string `json:"-"`
 }
+
+// AllFiles ends a name that stands for all files below a folder. HomePrefix begins a name in HOME.
+const AllFiles, HomePrefix = "*", "~/"
 
 // A Survey sums up the written files of an app on one node.
 type Survey struct {
@@ -81,4 +89,20 @@ func Paths(findings []Finding, kind Kind) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// ListNames returns the sorted Names of some findings, as the option disposable spells them: each begins with
+// HomePrefix or with a slash.
+func ListNames(findings []Finding) (names []string) {
+	for _, f := range findings {
+		prefix := "/"
+		if f.Place == InHome {
+			prefix = HomePrefix
+		}
+		for _, name := range f.Names {
+			names = append(names, prefix+name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

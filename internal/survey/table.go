@@ -98,6 +98,9 @@ func (s Survey) isGuarded(c Command, f Finding) bool {
 // IsSQLiteData reports whether the finding is a written SQLite database in the app's data.
 func (f Finding) IsSQLiteData() bool { return f.Kind == WrittenSQLite && f.Place == InData }
 
+// IsData reports whether the finding is a database, or lies in the app's data.
+func (f Finding) IsData() bool { return f.Place == InData || f.isDatabase() }
+
 func (f Finding) isDatabase() bool { return f.Kind == WrittenSQLite || f.Kind == WrittenPostgres }
 
 // Select returns the findings for which a command takes an action.

@@ -27,6 +27,8 @@ type App struct {
 	DataWithAbsence string `xmlrpc:"data_with_absence,omitempty"`
 	// SpreadNote is the result of ExplainNoSpread. It is "" unless a sticky app has replicas that could use other nodes.
 	SpreadNote string `xmlrpc:"spread_note,omitempty"`
+	// StickyNote names a file and the option disposable. It is "" unless written files have made the app sticky.
+	StickyNote string `xmlrpc:"sticky_note,omitempty"`
 	// Problems has the open problems of the application, the most severe first.
 	Problems []Problem `xmlrpc:"problems,omitempty"`
 	// Unknown has the nicks of the nodes whose own findings are not known.

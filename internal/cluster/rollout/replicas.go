@@ -49,6 +49,9 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 		r.Replicas[i].KeepRivalsApart(&plans[i], r.Phase == RollingBack)
 		plans[i].IsForced = r.IsForced || r.IsRemoval()
 		plans[i].IsSpareOptional = r.ToleratesFailedSpare()
+		if r.Phase == Changing || r.Phase >= Committing {
+			plans[i].WaivedGeneration = r.WaivedGeneration
+		}
 		if r.Parallel > 1 {
 			plans[i].Parallel = r.Parallel
 		}

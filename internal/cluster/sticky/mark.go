@@ -46,6 +46,8 @@ type Mark struct {
 	Staged Claim `json:"staged,omitzero"`
 	// IsHeld is true while the node keeps the app stopped to send its data. A restart of the daemon clears it.
 	IsHeld bool `json:"held,omitempty"`
+	// Cause is the latest one that the node has found or received. It may belong to an outdated claim.
+	Cause Cause `json:"cause,omitzero"`
 }
 
 // MayStage reports whether the node may store a claim as Staged. A claim that was made without knowledge of the staged

@@ -91,6 +91,9 @@ func (p Page) appSummary(app App) {
 	if app.Data != "" {
 		p.Text(gap, cmp.Or(app.DataWithAbsence, app.Data))
 	}
+	if app.StickyNote != "" {
+		p.Text(gap, "note: "+app.StickyNote)
+	}
 	if len(app.Unknown) > 0 {
 		p.Text("", ops.UnknownLine(app.Unknown))
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/survey"
@@ -33,7 +34,7 @@ func (p *searchPace) nextDelay() time.Duration {
 }
 
 // A claimer makes an app sticky if the app runs only on this node and has written files that a failover must not leave
-// behind.
+// behind. From then on, it keeps the sticky.Cause current.
 type claimer struct {
 	*keeper
 	searchPace
@@ -49,7 +50,7 @@ func (c *claimer) step(ctx context.Context, isActive bool) time.Duration {
 	if !isHere {
 		return never
 	}
-	if !c.mayClaim(app) && !c.mayRelease(app) {
+	if !c.mayClaim(app) && !c.isAutomatic() {
 		return never
 	}
 	if c.rollouts.IsRollingOut(c.app) {
@@ -62,6 +63,8 @@ func (c *claimer) step(ctx context.Context, isActive bool) time.Duration {
 	change := c.claimIfNeeded
 	if c.mayRelease(app) {
 		change = c.releaseIfDisposable
+	} else if c.isAutomatic() {
+		change = c.reviseCause
 	}
 	if err := change(ctx, app); err != nil {
 		c.Env.Log.Error("cannot change whether an app is sticky", "app", c.app, "error", err)
@@ -74,11 +77,16 @@ func (c *claimer) mayClaim(app config.App) bool {
 	return c.bestClaim().Node == "" && (app.Sticky == config.StickyAlways || app.MayBecomeSticky())
 }
 
+// isAutomatic reports whether plain files on this node have made the app sticky.
+func (c *claimer) isAutomatic() bool {
+	claim := c.dir.Record().Automatic
+	return !claim.IsZero() && claim.Is(c.bestClaim())
+}
+
 // mayRelease reports whether plain files have made the app sticky, and its option disposable has changed since.
 func (c *claimer) mayRelease(app config.App) bool {
-	r := c.dir.Record()
-	isAutomatic := app.Sticky == config.StickyAuto && !r.Automatic.IsZero() && r.Automatic.Is(c.bestClaim())
-	return isAutomatic && c.reviewed != app.Version && !slices.Equal(r.Disposable, app.Disposable)
+	hasChanged := c.reviewed != app.Version && !slices.Equal(c.dir.Record().Disposable, app.Disposable)
+	return app.Sticky == config.StickyAuto && c.isAutomatic() && hasChanged
 }
 
 func (c *claimer) isSoleHolder() bool {
@@ -101,17 +109,62 @@ func (c *claimer) claimIfNeeded(ctx context.Context, app config.App) error {
 	case isOnNetwork(foldersOf(app, c.State)):
 		return nil
 	}
-	files, _ := c.search(ctx) // The files that were found before an error still count.
+	files, err := c.search(ctx) // The files that were found before an error still count.
 	switch {
 	case len(files) == 0 || !c.isSoleHolder() || !c.mayClaim(app):
 		return nil
 	case slices.ContainsFunc(files, survey.Finding.IsSQLiteData):
 		return c.claim(ctx, app, "its data has a SQLite database")
 	}
-	if err := c.claim(ctx, app, "it has written "+survey.Describe(files[:1])); err != nil {
-		return err
+	var cause sticky.Cause
+	if err == nil {
+		cause = c.describeCause(app, files)
 	}
-	return c.dir.Update(func(r *datadir.Record) { r.Automatic, r.Disposable = r.Mark.Live, app.Disposable })
+	return c.claimWithCause(ctx, app, "it has written "+survey.Describe(files[:1]), &cause)
+}
+
+// describeCause returns a cause without a claim. files must not be empty.
+func (c *claimer) describeCause(app config.App, files []survey.Finding) sticky.Cause {
+	declaresData := len(app.StateDirectories) > 0 || len(c.rollouts.ListLastingShared(app)) > 0
+	cause := sticky.Cause{
+		Example: files[0].Path,
+		HasData: declaresData || slices.ContainsFunc(files, survey.Finding.IsData),
+	}
+	cause.SetNames(survey.ListNames(files))
+	return cause
+}
+
+// reviseCause publishes the files that keep the app sticky by now. Releases up to 0.5 have published none.
+func (c *claimer) reviseCause(ctx context.Context, app config.App) error {
+	var cause sticky.Cause
+	if app.Sticky == config.StickyAuto && app.WrittenFiles == config.RefuseWritten {
+		switch files, err := c.search(ctx); {
+		case ctx.Err() != nil, err == nil && len(files) == 0: // The last list still says why the app is sticky.
+			return nil
+		case err == nil && !slices.ContainsFunc(files, survey.Finding.IsSQLiteData):
+			cause = c.describeCause(app, files)
+		}
+	}
+	r := c.dir.Record()
+	cause.ClaimID, cause.Revision = r.Automatic.ID, r.Mark.Cause.Revision
+	if cause == r.Mark.Cause || !c.dir.Mark().Live.Is(r.Automatic) {
+		return nil
+	}
+	cause.Revision++
+	return c.storeCause(cause)
+}
+
+// storeCause stores and publishes a cause of the best claim, unless the node has a later one.
+func (k *keeper) storeCause(cause sticky.Cause) error {
+	if !cause.Supersedes(k.dir.Mark().Cause) {
+		return nil
+	}
+	defer k.Marks.publish(k.app)
+	return k.dir.Update(func(r *datadir.Record) {
+		if cause.Supersedes(r.Mark.Cause) {
+			r.Mark.Cause = cause
+		}
+	})
 }
 
 // releaseIfDisposable ends the stickiness if the data is in place, and has no file that the app needs.

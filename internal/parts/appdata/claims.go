@@ -66,6 +66,16 @@ func (p *Part) Release(ctx context.Context, app string) error {
 	return k.release(ctx)
 }
 
+// ReleaseGeneration is like Release, but does nothing unless the app's data has that generation.
+func (p *Part) ReleaseGeneration(ctx context.Context, app string, generation int64) error {
+	k := p.acquireKeeper(app)
+	defer p.releaseKeeper(k)
+	if k.bestClaim().Generation != generation {
+		return nil
+	}
+	return k.release(ctx)
+}
+
 // Busy reports whether the data of an app is being moved or restored.
 func (p *Part) Busy(app string) bool {
 	k := p.findKeeper(app)
@@ -90,6 +100,12 @@ func (p *Part) FindSuccessor(app string) string {
 }
 
 func (k *keeper) claim(ctx context.Context, app config.App, reason string) error {
+	return k.claimWithCause(ctx, app, reason, nil)
+}
+
+// claimWithCause is like claim. Unless cause is nil, it first records that plain files cause the claim, so that no node
+// learns of the claim without its cause.
+func (k *keeper) claimWithCause(ctx context.Context, app config.App, reason string, cause *sticky.Cause) error {
 	k.claimMu.Lock()
 	defer k.claimMu.Unlock()
 	best, folders := k.bestClaim(), foldersOf(app, k.State)
@@ -111,6 +127,15 @@ func (k *keeper) claim(ctx context.Context, app config.App, reason string) error
 	next := k.nextClaim(best, k.NodeName)
 	if err := k.setFolders(app); err != nil {
 		return err
+	}
+	if cause != nil {
+		cause.ClaimID, cause.Revision = next.ID, 1
+		err := k.dir.Update(func(r *datadir.Record) {
+			r.Automatic, r.Disposable, r.Mark.Cause = next, app.Disposable, *cause
+		})
+		if err != nil {
+			return err
+		}
 	}
 	if err := k.dir.Claim(next); err != nil {
 		return err

@@ -64,7 +64,7 @@ func (f *follower) doDuties(ctx context.Context) error {
 				checkErr = errors.Join(checkErr, f.dir.SetSharedItems(app.Shared))
 			}
 		}
-		checkErr = errors.Join(checkErr, f.dir.Check())
+		checkErr = errors.Join(checkErr, f.dir.Check(), f.storeCause(f.Scheduler.View().DataCause(f.app)))
 		f.Marks.publish(f.app)
 		p := f.placement()
 		switch f.nextDuty(p) {

@@ -58,6 +58,8 @@ func (m *Marks) AdmitApp(app string) error {
 	switch {
 	case m.held[app]:
 		return errors.New("the app's data is being moved or restored")
+	case m.scheduler != nil && m.scheduler.View().IsDataWaived(app):
+		return nil
 	case m.scheduler != nil && m.scheduler.View().DataPlacement(app).Beats(mark.Known):
 		return m.scheduler.View().CheckDataNode(app)
 	case mark.Known.Node != "" && !mark.Live.Is(mark.Known):

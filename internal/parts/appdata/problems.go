@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // stalePeriods is the number of periods after which a copy is a problem.
@@ -141,11 +142,15 @@ func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 			Shared:   true,
 		}
 	}
+	hint := remedy + ". Only if that is impossible, " + f.lostHint
+	if cause := v.DataCause(app); cause.IsWaivable() {
+		hint += ". " + survey.AdviseWaiver(cause.ListNames())
+	}
 	return doctor.Problem{
 		Severity: doctor.Error,
 		Problem:  fmt.Sprintf("%s waits for its data node %s, which %s", app, nick, what),
 		Impact:   "the app runs nowhere, and its visitors get 503",
-		Hint:     remedy + ". Only if that is impossible, " + f.lostHint,
+		Hint:     hint,
 		Command:  doctor.DataCommand(app),
 		Instance: "lost",
 		Urgent:   isReachable || isSeen,

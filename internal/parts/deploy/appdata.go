@@ -26,6 +26,8 @@ type DataKeeper interface {
 	Locate(ctx context.Context, next config.App) error
 	// Release ends the stickiness of an app.
 	Release(ctx context.Context, app string) error
+	// ReleaseGeneration is like Release, but does nothing unless the app's data has that generation.
+	ReleaseGeneration(ctx context.Context, app string, generation int64) error
 	// ReleaseIfDisposable ends an app's stickiness at once if the version in use lists all its files as disposable.
 	ReleaseIfDisposable(ctx context.Context, app config.App)
 	// Busy reports whether the data of an app is being moved or restored.
@@ -68,7 +70,8 @@ func (a *apps) claimData(ctx context.Context, app config.App, t rollout.Task) er
 }
 
 // releaseData runs when a node has committed a version or has rolled it back. The data node ends the app's stickiness
-// if the version in use asks for that, or if only a failed version has made the app sticky.
+// if the version in use asks for that, or if only a failed version has made the app sticky. Any node
+// ends it once a version that has waived the data is committed.
 func (a *apps) releaseData(t rollout.Task) error {
 	r, name := &t.Rollout, t.Rollout.Subject.Name()
 	if t.Inventory.HasForeignMark {
@@ -79,6 +82,8 @@ func (a *apps) releaseData(t rollout.Task) error {
 	hasFailedClaim := t.Action == rollout.Prune && r.DataGeneration == p.Generation && !r.Complete().Is(r.To)
 	mayRunAnywhere := app.Sticky == config.StickyNever && p.State != sticky.Lost // Otherwise, it would start without data.
 	switch {
+	case r.WaivedGeneration > 0 && r.Complete().Is(r.To):
+		return a.data.ReleaseGeneration(a.local.ctx, name, r.WaivedGeneration)
 	case p.Node != a.local.NodeName:
 	case hasFailedClaim, mayRunAnywhere:
 		return a.data.Release(a.local.ctx, name)

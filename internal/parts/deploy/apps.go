@@ -171,7 +171,7 @@ func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
 	if err := a.admitNewUser(&app, app.PrepareOnce); err != nil {
 		return err
 	}
-	if err := a.scheduler.View().CheckDataNode(app.Name); err != nil {
+	if err := a.scheduler.View().CheckDataNode(app.Name); err != nil && t.Rollout.WaivedGeneration == 0 {
 		return fmt.Errorf("%s: %w", migrationOption, err)
 	}
 	run := func() error {

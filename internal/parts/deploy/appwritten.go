@@ -243,6 +243,9 @@ func (a *apps) findFilesAtRisk(ctx context.Context, dir appdir.Dir) (found []doc
 			p.Hint += "; then deploy"
 			p.Instance = "written database"
 		}
+		if m.Place == survey.InHome && a.isKeptHereByFiles(dir.Name) {
+			p.Impact += "; it also makes the app sticky, so the app waits for this node instead of failing over"
+		}
 		found = append(found, p)
 	}
 	if err != nil && len(found) == 0 {
@@ -251,6 +254,11 @@ func (a *apps) findFilesAtRisk(ctx context.Context, dir appdir.Dir) (found []doc
 		})
 	}
 	return found
+}
+
+func (a *apps) isKeptHereByFiles(app string) bool {
+	v := a.scheduler.View()
+	return v.DataPlacement(app).Node == a.local.NodeName && v.DataCause(app).IsKnown()
 }
 
 func findUnsharedData(ctx context.Context, dir appdir.Dir) []doctor.Problem {

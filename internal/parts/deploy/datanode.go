@@ -27,6 +27,8 @@ type dataPreflight struct {
 	Sticky config.StickyMode `json:"sticky,omitempty"`
 	// BeginsSticky is true if sticky=auto applies to a first version from the start.
 	BeginsSticky bool `json:"begins_sticky,omitempty"`
+	// IsStateless is true if the version declares that it needs none of the files that have made the app sticky.
+	IsStateless bool `json:"stateless,omitempty"`
 	// LeftBytes is the size of the data that a first version finds on the node.
 	LeftBytes int64 `json:"left_bytes,omitempty"`
 	// HasCopies is true if the version sets copy_every. It is false, however, if sticky=auto will make the app sticky
@@ -46,15 +48,30 @@ func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataP
 	if !becomesSticky && app.DeclaresData() {
 		becomesSticky = a.sticksToFiles(app)
 	}
+	used, _ := a.local.Supervisor.Loaded().App(app.Name)
 	found := dataPreflight{
 		Sticky:       app.Sticky,
 		BeginsSticky: isFirst && sharesDatabase,
+		IsStateless:  declaresStateless(used, app, a.scheduler.View().DataCause(app.Name)),
 		HasCopies:    app.CopyEvery > 0 && !becomesSticky,
 	}
 	if isFirst && (found.needsDataNode() || !sharesOverNetwork(app)) {
 		found.LeftBytes = a.measureData(ctx, app)
 	}
 	return found
+}
+
+// declaresStateless reports whether the version next gives up all that keeps an app on its data node. The option
+// disposable can give up any file or shared path, and sticky=false gives up the plain files in HOME.
+func declaresStateless(used, next config.App, cause sticky.Cause) bool {
+	used.Disposable = next.Disposable
+	switch {
+	case !cause.IsKnown(), next.Sticky == config.StickyAlways, appdir.HasLastingData(used), appdir.HasLastingData(next):
+		return false
+	case next.Sticky == config.StickyNever && !cause.HasData:
+		return true
+	}
+	return appdir.AreDisposable(next.Disposable, cause.ListNames())
 }
 
 func sharesOverNetwork(app config.App) bool {
@@ -113,6 +130,11 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 			t.warnings.add(p.Node, "with sticky=false, the app starts without the data that it had on this node")
 		}
 		return nil
+	case p.State == sticky.Lost && !isFirst && t.mayWaiveData(c, eligible):
+		t.leavesData, t.WaivedGeneration = true, p.Generation
+		t.warnings.add(p.Node, "this version declares the app stateless, so it starts without the files that it has "+
+			"written on this node; they stay there")
+		return nil
 	case p.State == sticky.Lost && isFirst,
 		p.State == sticky.Lost && len(eligible) > 0 && !t.canRestore(v):
 		t.planWaitForData(p.Node)
@@ -131,6 +153,18 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 		t.DataNode, t.DataGeneration = node, p.Generation+1
 	}
 	return t.checkDataNode(v, p)
+}
+
+// mayWaiveData reports whether the version may run without the files on the app's lost data node. A rollback may not,
+// because its user has asked for the earlier code, and may not remember that version's file.
+func (t *draftOrder) mayWaiveData(c clusterStatus, eligible []string) bool {
+	for _, s := range c.nodes {
+		if s.Protocol < cluster.WaivedDataProtocol {
+			return false
+		}
+	}
+	needsData := func(node string) bool { return !t.preflights[node].Data.IsStateless }
+	return !t.ReusesVersion && len(eligible) > 0 && !slices.ContainsFunc(eligible, needsData)
 }
 
 // canRestore reports whether data restore would find a node with the version in use. Only then may a deploy demand it.
@@ -232,7 +266,11 @@ func (t *draftOrder) checkDataNode(v *cluster.View, p sticky.Placement) error {
 	case p.State == sticky.Lost && takesPart:
 		return refuse("which runs, but has lost that data", "put the data back. "+ops.AdviseLastResort(name))
 	case !takesPart:
-		return refuse("which "+v.DownReasonOf(node).Brief(), "bring that node back. "+ops.AdviseLastResort(name))
+		remedy := "bring that node back. " + ops.AdviseLastResort(name)
+		if cause := v.DataCause(name); cause.IsWaivable() {
+			remedy += ". " + survey.AdviseWaiver(cause.ListNames())
+		}
+		return refuse("which "+v.DownReasonOf(node).Brief(), remedy)
 	case s.Keep == nil:
 		return refuse("which the option nodes excludes", "add that node to nodes=, or "+move)
 	case s.Data.Sticky == "":

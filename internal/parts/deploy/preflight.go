@@ -145,7 +145,7 @@ type draftOrder struct {
 	skipReasons nodeMessages
 	// hasSickSource is true if a sick node may be able to send the archive for a rollback.
 	hasSickSource bool
-	// If an undeployed app cannot use its data node, its new version either waits for the data or runs without it.
+	// If an app cannot use its data node, a version that is accepted either waits for the data or runs without it.
 	awaitsData, leavesData bool
 }
 

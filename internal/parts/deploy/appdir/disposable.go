@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // The built-in patterns name the caches, logs and locks of common frameworks.
@@ -64,6 +65,28 @@ func ListLastingShared(app config.App) []string {
 	return slices.DeleteFunc(slices.Clone(app.Shared), func(item string) bool {
 		return err == nil && c.databases.coversPath(path.Clean(item), strings.HasSuffix(item, "/"))
 	})
+}
+
+// HasLastingData reports whether an app has a state directory, or a shared path that is not disposable.
+func HasLastingData(app config.App) bool {
+	return len(app.StateDirectories) > 0 || len(ListLastingShared(app)) > 0
+}
+
+// AreDisposable reports whether a disposable option covers all names of a result of survey.ListNames. It cannot look at
+// the files, so it judges each like a database, and assumes that a negated pattern matches in any folder.
+func AreDisposable(option, names []string) bool {
+	inData, dataErr := newDisposal(builtInCaches, option)
+	inHome, homeErr := newDisposal(builtInCaches, patternsForHome(option))
+	isKept := func(name string) bool {
+		if path.Base(name) == survey.AllFiles && inData.hasNegation {
+			return true
+		}
+		if relative, isInHome := strings.CutPrefix(name, survey.HomePrefix); isInHome {
+			return !inHome.coversPath(relative, false)
+		}
+		return !inData.coversPath(strings.TrimPrefix(name, "/"), false)
+	}
+	return dataErr == nil && homeErr == nil && !slices.ContainsFunc(names, isKept)
 }
 
 // SharesDatabaseName reports whether an item of ListLastingShared has the extension of a SQLite database.

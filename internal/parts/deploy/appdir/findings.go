@@ -61,6 +61,7 @@ func (t *tally) add(f file) {
 	}
 	found := &t.findings[i]
 	found.Count++
+	found.Names = addName(found.Names, f.name, found.Count)
 	switch n, folder := len(found.Items), path.Dir(f.name); {
 	case n >= maxPerFinding:
 		t.crowded[path.Clean(topFolder(found.Items[0]))] = true
@@ -69,6 +70,24 @@ func (t *tally) add(f file) {
 	default:
 		found.Items = append(found.Items, f.name)
 	}
+}
+
+// maxExactNames limits survey.Finding.Names.
+const maxExactNames = 10
+
+// addName returns the Names of a finding with one more file. count includes that file.
+func addName(names []string, name string, count int) []string {
+	names = append(names, name)
+	if count <= maxExactNames {
+		return names
+	}
+	folder := path.Dir(names[0])
+	for _, other := range names[1:] {
+		for folder != path.Dir(folder) && !strings.HasPrefix(other, folder+"/") {
+			folder = path.Dir(folder)
+		}
+	}
+	return append(names[:0], path.Join(folder, survey.AllFiles))
 }
 
 // widen returns the path to report for a file that the app has written. For a file that looks like an upload, widen
