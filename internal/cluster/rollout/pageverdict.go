@@ -165,11 +165,11 @@ func (c PageComparison) Notes() []progress.Note {
 	switch {
 	case c.HasEnteredMaintenance():
 		return progress.Messages(fmt.Sprintf("warning: %s, but gave %s before the deploy; a migration or an outage "+
-			"has broken it, unless the site is in maintenance mode: %s", text, c.Initial.Last, c.hint()))
+			"has broken it, unless the site is in maintenance mode: %s", text, c.Initial.Last, AdviseOnPage(c.Program, c.New.Last)))
 	case c.IsInMaintenance():
-		return progress.Messages("warning: " + text + "; unless the site is in maintenance mode, " + c.hint())
+		return progress.Messages("warning: " + text + "; unless the site is in maintenance mode, " + AdviseOnPage(c.Program, c.New.Last))
 	case c.New.IsBad():
-		return progress.Messages("warning: " + text + "; " + c.hint())
+		return progress.Messages("warning: " + text + "; " + AdviseOnPage(c.Program, c.New.Last))
 	case c.IsFirst, c.New.Last.MayLackPage:
 		return progress.Messages(text)
 	case c.New.Last.turnsVisitorAway() && hasChanged && !c.IsRollback:
@@ -182,9 +182,10 @@ func (c PageComparison) Notes() []progress.Note {
 	return nil
 }
 
-func (c PageComparison) hint() string {
-	logs := "see supervisorctl logs " + c.Program.String()
-	switch c.New.Last.Status {
+// AdviseOnPage returns a clause that says where to look for the cause of a bad response.
+func AdviseOnPage(program process.Namespec, response PageResponse) string {
+	logs := "see supervisorctl logs " + program.String()
+	switch response.Status {
 	case 0:
 		return "check that the program serves HTTP on 127.0.0.1:$PORT, and " + logs
 	case 400:

@@ -259,6 +259,7 @@ func (d *driver) servePeers() {
 	deps.Handle(countsPath, base.Peer, jsonHandler(d.localCounts))
 	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
 	deps.Handle(pagePath, base.Peer, jsonHandler(d.oldPages.askLocal))
+	deps.Handle(sitePath, base.Peer, jsonHandler(d.newSiteCheck().askLocal))
 	deps.Handle(oldPagePath, base.Peer, jsonHandler(d.oldPages.lookUp))
 	deps.Handle(finalPagePath, base.Peer, jsonHandler(d.finalPages.recall))
 	content := d.contentServer()

@@ -88,10 +88,7 @@ func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Sp
 	isOnTrial := r.Phase != 0
 	status := findLocalStatus(d.deps.Scheduler.View(), spec.Namespec())
 	if isOnTrial || status.Succession != "" {
-		g.successorWait = rollout.DefaultPageWait
-		if findWebProgram(d.deps.Supervisor.Loaded(), programOf(spec), spec.App.Version).HasReadyTimeout {
-			g.successorWait = spec.ReadyTimeout
-		}
+		g.successorWait = pageWaitOf(d.deps.Supervisor.Loaded(), spec)
 	}
 	switch {
 	case isOnTrial && r.SkipsGate(), !isOnTrial && status.Succession == cluster.SkipGate:

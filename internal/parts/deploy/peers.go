@@ -38,6 +38,7 @@ const (
 	processesPath = "/cluster/rollout/processes"
 	pagePath      = "/cluster/rollout/page"
 	finalPagePath = "/cluster/rollout/final-page"
+	sitePath      = "/cluster/rollout/site"
 	oldPagePath   = "/cluster/rollout/old-page"
 )
 

@@ -38,3 +38,8 @@ func FindRedirect(ctx context.Context, check process.Check, headers []process.He
 func IsRefused(ctx context.Context, address string) bool {
 	return errors.Is(dial(ctx, address), errRefused)
 }
+
+// PassesHTTP runs an HTTP check once, and reports whether it passes. It returns false for other kinds of checks.
+func PassesHTTP(ctx context.Context, check process.Check, headers []process.Header) bool {
+	return check.Kind == process.CheckHTTP && newHTTPCheckFunc(check.Target, headers)(ctx) == nil
+}

@@ -1,0 +1,73 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// The site check is the last step of a deploy, a rollback and a restart. It compares no versions: the command succeeds
+// only if each front page serves. This file decides that step for one program.
+
+// Serves reports whether the response passes the site check. Unlike IsGood, it accepts status 400.
+func (r PageResponse) Serves() bool { return r.Status != 0 && r.Status < 500 }
+
+// PagesBefore holds the one response that each program gave before a command. It omits the programs that had no replica
+// to ask.
+type PagesBefore []PageBefore
+
+// PageBefore is an element of PagesBefore.
+type PageBefore struct {
+	Program  process.Namespec `json:"program"`
+	Response PageResponse     `json:"response"`
+}
+
+// Find returns nil if the program was not asked.
+func (pages PagesBefore) Find(program process.Namespec) *PageResponse {
+	for _, page := range pages {
+		if page.Program == program {
+			return &page.Response
+		}
+	}
+	return nil
+}
+
+// SiteVerdict is the result of the site check for one program.
+type SiteVerdict int
+
+// These are the values of SiteVerdict.
+const (
+	SiteSkipped SiteVerdict = iota // No replica could be asked.
+	SitePasses                     // The page serves.
+	SiteWarns                      // The page does not serve, but the command succeeds.
+	SiteFails                      // The command fails, and a problem stands until the page serves.
+)
+
+// SiteEvidence is what the site check knows about the front page of one program.
+type SiteEvidence struct {
+	// Before is the response from before the command. It is nil if no replica could be asked, as in a first deploy.
+	Before *PageResponse
+	// Final has the latest response of each replica that was asked after the command.
+	Final []PageResponse
+	// PassesReadyCheck is true if one of those replicas passes an HTTP ready_check.
+	PassesReadyCheck bool
+	// HasProblem is true while the problem from an earlier site check stands.
+	HasProblem bool
+}
+
+// Judge decides the site check. One response that serves passes. The only excuse is for a page that was already bad, and
+// that is in maintenance mode or belongs to an API without a front page. A known failure is never excused, so that
+// repeating a failed command fails again.
+func (e SiteEvidence) Judge() SiteVerdict {
+	wasBad := e.Before != nil && !e.Before.Serves()
+	isInMaintenance := !slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
+	switch {
+	case len(e.Final) == 0:
+		return SiteSkipped
+	case slices.ContainsFunc(e.Final, PageResponse.Serves):
+		return SitePasses
+	case wasBad && !e.HasProblem && (isInMaintenance || e.PassesReadyCheck):
+		return SiteWarns
+	}
+	return SiteFails
+}
