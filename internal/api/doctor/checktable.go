@@ -49,6 +49,7 @@ const (
 	Clash       Check = "clash"
 	Ingress     Check = "ingress"
 	Requests    Check = "requests"
+	Page        Check = "page"
 	Data        Check = "data"
 	Notify      Check = "notify"
 	Placement   Check = "placement"
@@ -289,6 +290,17 @@ var checkTable = []struct {
 				"or its data node is missing. " +
 				"Until a node has first heard from the data node, this is only a warning, for up to 2 minutes.",
 			Remedy: "Follow the hint. See [local data](../apps/local-data.md).",
+		},
+		{
+			Check: Page,
+			Meaning: "A front page has failed the [site check](rollouts.md#the-site-check) of a deploy, a rollback or " +
+				"a restart, and has not served since.",
+			Remedy: "Read `logs NAME`. Remove the cause, deploy a corrected version, or roll back.",
+
+			rank:          rankUnhealthy,
+			isClusterWide: true,
+			health:        "degraded",
+			alerts:        []AlertPolicy{{Subject: ProgramSubject, Event: config.NotifyDegraded}},
 		},
 		{
 			Check:   Requests,

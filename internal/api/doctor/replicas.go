@@ -19,7 +19,7 @@ func ReplicatedPrograms(v *cluster.View, now time.Time) []Problem {
 	}
 	return slices.Concat(DegradedPrograms(v, now), degradedWarnings(v, now), overlappingPorts(v), unstoredSettings(v),
 		differingDefinitions(v), sparedReplicas(v), missedRestarts(v), mixedSecrets(v), standIns(v),
-		rejectedSecrets(v), unspreadPrograms(v))
+		rejectedSecrets(v), badPages(v), unspreadPrograms(v))
 }
 
 // sparedReplicas reports the replicas that a rollback or a catch-up has left on another version.

@@ -33,17 +33,17 @@ func (c *Core) beginMigration(r *Rollout) {
 	}
 }
 
-// beginAfterCommand gives the after command to a node. Without such a command, it ends the roll-out.
+// beginAfterCommand gives the after command to a node. Without such a command, the site check follows at once.
 func (c *Core) beginAfterCommand(r *Rollout) {
 	if len(r.AfterNodes) == 0 {
-		r.Phase = Done
+		r.beginSiteCheck()
 		return
 	}
 	r.Stage = Finishing
 	r.AfterNode = cmp.Or(c.firstPresent(r, r.AfterNodes), r.AfterNodes[0])
 }
 
-// awaitAfterCommand ends the roll-out once the after command has ended. The command is never repeated.
+// awaitAfterCommand begins the site check once the after command has ended. The command is never repeated.
 func (c *Core) awaitAfterCommand(r *Rollout) {
 	failure := ""
 	switch report := c.reportOf(r.AfterNode, r.Subject); {
@@ -57,6 +57,5 @@ func (c *Core) awaitAfterCommand(r *Rollout) {
 	if failure != "" {
 		r.addNotes(r.AfterNode, progress.Message("warning: the after command has failed: "+failure))
 	}
-	r.Phase = Done
-	r.Stage = InTurn
+	r.beginSiteCheck()
 }

@@ -124,6 +124,8 @@ type Core struct {
 	// launched names the roll-outs whose managed processes this node has started as the Master. The map is cleared when
 	// any node restarts, because that node may have lost its processes even though it is reachable again.
 	launched map[Subject]ID
+	// siteResults holds the outcomes of the CheckSite tasks until the Master has added them to their roll-outs.
+	siteResults map[Subject]siteResult
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
 	resumed  map[Subject]bool
 	identity Identity
@@ -174,6 +176,7 @@ func New(cfg Config, saved Saved) *Core {
 		waits:       map[Subject]Waits{},
 		soaks:       map[Subject]ID{},
 		launched:    map[Subject]ID{},
+		siteResults: map[Subject]siteResult{},
 		stopwatches: map[Subject]*stopwatch{},
 		received:    map[string]bool{},
 		unsupported: map[string]bool{},
@@ -363,6 +366,9 @@ func (c *Core) Effects() Effects {
 	c.forgetEndedWaits()
 	c.forgetEndedMigrations()
 	maps.DeleteFunc(c.launched, func(s Subject, _ ID) bool { return c.rollouts[s] == nil || c.rollouts[s].Phase.Ended() })
+	maps.DeleteFunc(c.siteResults, func(s Subject, _ siteResult) bool {
+		return c.rollouts[s] == nil || !c.rollouts[s].isCheckingSite()
+	})
 	out := c.out
 	c.out = Effects{}
 	return out

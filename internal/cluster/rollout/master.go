@@ -194,6 +194,8 @@ func (c *Core) advance(r *Rollout) {
 		}
 	case Launching:
 		switch report := c.reportOf(c.cfg.Self, r.Subject); {
+		case r.isCheckingSite():
+			c.awaitSiteCheck(r)
 		case r.Stage == Finishing:
 			c.awaitAfterCommand(r)
 		case !r.needsLaunch():

@@ -121,6 +121,8 @@ const (
 	RunAfter
 	// ReplaceSpared gives the committed version to a replica that a Rollback or Adopt task had to leave serving.
 	ReplaceSpared
+	// CheckSite requests the front pages at the end of a roll-out. Only the Master runs this task.
+	CheckSite
 )
 
 // runsOnce reports whether a task counts as failed if the daemon exits during it.
@@ -129,7 +131,7 @@ func (a Action) runsOnce() bool { return a <= Try || a == RunAfter }
 // isCancellable reports whether a task is cancelled when its phase ends. A migration is never cancelled,
 // because that could leave a database half migrated.
 func (a Action) isCancellable() bool {
-	return a == Prepare || a == Try || a == Launch || a == Confirm || a == ReplaceSpared
+	return a == Prepare || a == Try || a == Launch || a == Confirm || a == ReplaceSpared || a == CheckSite
 }
 
 // Task is a unit of work for the driver, which calls Core.Finished when the work is done. At most one task runs
@@ -140,7 +142,7 @@ type Task struct {
 	Rollout Rollout
 	// Inventory is the node's inventory before the task started.
 	Inventory Inventory
-	// isHandedOver is true for a Launch task whose node is not the Master any more.
+	// isHandedOver is true for a Launch or CheckSite task whose node is not the Master any more.
 	isHandedOver bool
 }
 
@@ -191,9 +193,9 @@ func (c *Core) scheduleTasks() {
 		c.forgetObsoleteCatchUp(r)
 		subject, h := r.Subject, c.inventories[r.Subject]
 		if task, runs := c.tasks[subject]; runs {
-			// Cancel the Launch task of a former Master. The task may be waiting for nodes that this node does not
+			// Cancel the task of a former Master. The task may be waiting for nodes that this node does not
 			// reach, while the new Master waits for the next report of this node.
-			if task.Action == Launch && c.master != "" && c.master != c.cfg.Self {
+			if (task.Action == Launch || task.Action == CheckSite) && c.master != "" && c.master != c.cfg.Self {
 				task.isHandedOver = true
 				c.tasks[subject] = task
 			}
@@ -253,6 +255,10 @@ func (c *Core) phaseTask(r *Rollout, h Inventory) Action {
 	switch {
 	case h.NeedsPrune && h.Trial == nil && r.Phase > RollingBack:
 		return Prune
+	case r.isCheckingSite():
+		if c.master == c.cfg.Self && c.siteResults[r.Subject].rollout != r.ID {
+			return CheckSite
+		}
 	case h.Report.covers(r):
 	case r.Stage == Finishing:
 		if r.AfterNode == c.cfg.Self && r.TakesPart(c.cfg.Self) {
@@ -350,6 +356,8 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	case t.Action.runsOnce(), t.Action == Rollback && r.Phase == RollingBack && r.Stage == InTurn:
 		c.report(r, h, o)
 	case t.isHandedOver: // The task has ended early, so its outcome says nothing about the version.
+	case t.Action == CheckSite:
+		c.siteResults[subject] = siteResult{rollout: r.ID, Outcome: o}
 	// Do not overwrite a failure that ProcessFailed has already reported.
 	case (t.Action == Launch || t.Action == Confirm) && !h.Report.covers(r):
 		c.report(r, h, o)

@@ -52,6 +52,8 @@ func mergeStates(known, received Rollout, retained []Version) (merged Rollout, h
 	if known.ID == received.ID {
 		winner.takeClocks(&received)
 		loser.takeClocks(&known)
+		winner.takePagesBefore(&received)
+		loser.takePagesBefore(&known)
 	}
 	if loser.compare(&winner) > 0 {
 		winner, loser = loser, winner

@@ -110,27 +110,10 @@ type PageComparison struct {
 	Program  process.Namespec
 	URL      string
 	Old, New PageSeries
-	// Initial has the old version's responses from before the deploy's first command, whereas Old has the latest.
-	Initial PageSeries
 	// IsFirst is true if the previous version has no page to compare with.
 	IsFirst bool
 	// IsRollback is true if the new version is an earlier one.
 	IsRollback bool
-}
-
-// HasOldBroken reports whether the old page was better before the deploy's first command than it is now.
-func (c PageComparison) HasOldBroken() bool {
-	hasStoppedLoading := c.Initial.Last.IsComplete && !c.Old.Last.IsComplete
-	return c.Initial.Works() && (!c.Old.Works() || hasStoppedLoading)
-}
-
-// Baseline returns the responses that the new version has to match: the better of Initial and Old. A broken new version
-// thus fails even if a migration has broken the old version too.
-func (c PageComparison) Baseline() PageSeries {
-	if c.HasOldBroken() {
-		return c.Initial
-	}
-	return c.Old
 }
 
 // IsInMaintenance reports whether both versions give status 503, either directly or after a redirect.
@@ -141,14 +124,11 @@ func (c PageComparison) IsInMaintenance() bool {
 	return c.New.Last.FinalStatus == 503 && c.Old.Last.MayShowMaintenance()
 }
 
-// HasEnteredMaintenance reports whether maintenance mode has begun during the deploy.
-func (c PageComparison) HasEnteredMaintenance() bool { return c.HasOldBroken() && c.IsInMaintenance() }
-
-// Judge returns a *PageError if the new version fails where the old one works, or worked before the deploy.
+// Judge returns a *PageError if the new version fails where the old one works, so that a rollback would help. If both
+// fail, the site check has the last word.
 func (c PageComparison) Judge() error {
-	baseline := c.Baseline()
-	isComparable := baseline.Last.IsComplete || !c.New.Last.hasGoodStatus()
-	if c.New.Fails() && baseline.Works() && isComparable && !c.IsInMaintenance() {
+	isComparable := c.Old.Last.IsComplete || !c.New.Last.hasGoodStatus()
+	if c.New.Fails() && c.Old.Works() && isComparable {
 		return &PageError{Comparison: c}
 	}
 	return nil
@@ -160,12 +140,9 @@ func (c PageComparison) Notes() []progress.Note {
 	if c.Old.Streak > 0 {
 		text += fmt.Sprintf(" (previous version: %s)", c.Old.Last)
 	}
-	before := c.Baseline().Last
+	before := c.Old.Last
 	hasChanged := before.IsGood() && before.Status != c.New.Last.Status
 	switch {
-	case c.HasEnteredMaintenance():
-		return progress.Messages(fmt.Sprintf("warning: %s, but gave %s before the deploy; a migration or an outage "+
-			"has broken it, unless the site is in maintenance mode: %s", text, c.Initial.Last, AdviseOnPage(c.Program, c.New.Last)))
 	case c.IsInMaintenance():
 		return progress.Messages("warning: " + text + "; unless the site is in maintenance mode, " + AdviseOnPage(c.Program, c.New.Last))
 	case c.New.IsBad():
@@ -194,16 +171,6 @@ func AdviseOnPage(program process.Namespec, response PageResponse) string {
 	return logs
 }
 
-func (c PageComparison) describeOld() string {
-	switch {
-	case c.Old.Streak == 0:
-		return "no replica responds"
-	case c.HasOldBroken() && c.Old.Works():
-		return c.Old.Last.String() + " and an incomplete page"
-	}
-	return c.Old.Last.String()
-}
-
 const hostHint = "check that the app accepts this host name, as in Django's ALLOWED_HOSTS"
 
 // PageError reports that a version does not serve a page that the previous version has served.
@@ -213,11 +180,7 @@ type PageError struct{ Comparison PageComparison }
 func (e *PageError) Error() string {
 	c := e.Comparison
 	text := fmt.Sprintf("%s has failed %d requests in a row, the last with %s (previous version: %s)",
-		c.URL, c.New.Streak, c.New.Last, c.describeOld())
-	if c.HasOldBroken() {
-		text += fmt.Sprintf("; both versions fail, but the page gave %s before the deploy, "+
-			"so a migration or an outage may be the cause", c.Initial.Last)
-	}
+		c.URL, c.New.Streak, c.New.Last, c.Old.Last)
 	switch c.New.Last.Status {
 	case 400:
 		text += "; " + hostHint

@@ -81,11 +81,29 @@ func (r *Rollout) successLines() (lines []string) {
 	if r.Confirmed && r.Checked == 0 && !r.IsFinal {
 		lines = append(lines, "warning: no node has restarted or checked a process, so "+title+" is untested")
 	}
-	result := title + " is in use"
-	if len(r.Failing) > 0 {
-		result += ", but some processes that should run do not:\n" + strings.Join(r.Failing, "\n")
+	var faults []string
+	isOfPage := func(text string) bool { return slices.Contains(r.BadPages, text) }
+	if processes := slices.DeleteFunc(slices.Clone(r.Failing), isOfPage); len(processes) > 0 {
+		faults = append(faults, "some processes that should run do not:\n"+strings.Join(processes, "\n"))
 	}
-	return append(lines, result)
+	if len(r.BadPages) > 0 {
+		faults = append(faults, "the site does not serve:\n"+strings.Join(r.BadPages, "\n")+"\n"+r.adviseOnSite())
+	}
+	if len(faults) == 0 {
+		return append(lines, title+" is in use")
+	}
+	return append(lines, title+" is in use, but "+strings.Join(faults, "\nand "))
+}
+
+// adviseOnSite says how to continue after a failed site check.
+func (r *Rollout) adviseOnSite() string {
+	advice := "To go forward, deploy a corrected version. If the cause is an outage, a secret or maintenance mode, " +
+		"resolve that instead"
+	if r.From.Number == 0 || r.From.Is(r.To) {
+		return advice
+	}
+	return fmt.Sprintf("%s. To go back, use supervisorctl rollback %s %d, which undoes no migration",
+		advice, r.Subject.Name(), r.From.Number)
 }
 
 // withdrawalNote describes the end of a roll-out in the phase RolledBack or RollbackFailed.

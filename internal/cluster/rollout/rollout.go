@@ -166,7 +166,8 @@ func (p Phase) State() string {
 	return cmp.Or(map[Phase]string{RolledBack: "back", RollbackFailed: "failed", Done: "done"}[p], "running")
 }
 
-// Degraded is the state of a roll-out whose version is in use although some processes that should run do not.
+// Degraded is the state of a roll-out whose version is in use although some processes that should run do not, or a
+// front page does not serve.
 const Degraded = "degraded"
 
 // Stage subdivides the phases Changing and RollingBack. The numeric values are persisted. Older daemons ignore
@@ -256,6 +257,8 @@ type Request struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Claims lists the domain names of the version To.
 	Claims []DomainClaim `json:"domains,omitempty"`
+	// PagesBefore has the responses from before the roll-out, for the site check. Older daemons drop it.
+	PagesBefore PagesBefore `json:"pages_before,omitempty"`
 }
 
 // migrator returns the node that runs prepare_once.
@@ -319,6 +322,9 @@ type Rollout struct {
 	LeftOut []string `json:"left_out,omitempty"`
 	// AfterNode is the node that the Master has chosen for the after command.
 	AfterNode string `json:"after_node,omitempty"`
+	// SiteStep is the progress of the site check. BadPages repeats the entries that this check has added to Failing.
+	SiteStep SiteStep `json:"site_step,omitempty"`
+	BadPages []string `json:"bad_pages,omitempty"`
 
 	// NodesAhead is the number of started nodes, counted from the end, whose turn has not come; see Pace.EarlyNodes.
 	NodesAhead int `json:"nodes_ahead,omitempty"`
@@ -385,6 +391,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		slices.Compare(r.Sick, o.Sick), slices.Compare(r.DroppedSpares, o.DroppedSpares),
 		cmp.Compare(r.doubtProgress(), o.doubtProgress()), slices.Compare(r.Uninformed, o.Uninformed),
 		r.Times.compare(o.Times), cmp.Compare(r.Failure.Cause, o.Failure.Cause),
+		cmp.Compare(r.SiteStep, o.SiteStep),
 	)
 }
 

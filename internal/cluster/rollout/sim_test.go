@@ -44,6 +44,7 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 	w.nodes[0].isEmpty = seed%3 == 0
 	w.nodes[0].skew = time.Duration(int(seed%4)-1) * time.Hour
 	w.hasSpares = seed%2 == 1
+	w.hasBadPages = true
 	if seed%4 == 0 {
 		w.migrationTime = 8 * time.Second
 	}
@@ -196,6 +197,14 @@ func TestPlanted(t *testing.T) {
 			Without:   "len(r.Nodes)",
 			Test:      "TestSimulationOfApps",
 			Violation: "before the spare",
+		},
+		{
+			Fault:     "a roll-out ends before its site check",
+			File:      "internal/cluster/rollout/sitecheck.go",
+			Fix:       "if result.rollout != r.ID {",
+			Without:   "if false {",
+			Test:      "TestSimulationOfApps",
+			Violation: "without a site check",
 		},
 		{
 			Fault:     "a lost node is waited for",

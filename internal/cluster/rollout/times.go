@@ -44,7 +44,7 @@ func (r *Rollout) timedStep() timedStep {
 		return prepareOnceStep
 	case r.Phase == Changing:
 		return changeStep
-	case r.Phase == Launching && r.Stage == Finishing:
+	case r.Phase == Launching && r.Stage == Finishing && !r.isCheckingSite():
 		return afterStep
 	}
 	return 0

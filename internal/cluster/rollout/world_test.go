@@ -25,6 +25,8 @@ type world struct {
 	pace Pace
 	// hasSpares gives each request for an app a spare, on one node after another.
 	hasSpares bool
+	// hasBadPages makes the site check fail for every third version.
+	hasBadPages bool
 	// migrationTime prolongs each Migrate task.
 	migrationTime time.Duration
 	// progressDelay is the longest delay of an update that is not urgent.
@@ -49,6 +51,8 @@ type world struct {
 	migrated map[string]bool
 	// ready maps the hash of a version to the nodes on which its soak began.
 	ready map[string][]string
+	// sites maps the hash of a version to true once a site check of it has run to its end.
+	sites map[string]bool
 	// check is called for each task that starts.
 	check func(h *host, t Task)
 	// onSend is called for each message.
@@ -106,6 +110,7 @@ func newWorld(seed uint64, size int) *world {
 		tried:    map[string][]string{},
 		migrated: map[string]bool{},
 		ready:    map[string][]string{},
+		sites:    map[string]bool{},
 		soak:     2 * time.Second,
 		check:    func(*host, Task) {},
 		onSend:   func(Message) {},
@@ -251,6 +256,7 @@ func (w *world) applyEffects(h *host) {
 	for _, r := range h.core.Saved().Rollouts {
 		w.checkPace(&r)
 		w.checkSpares(&r)
+		w.checkSite(&r)
 		if r.Phase >= Committing && slices.ContainsFunc(r.Nodes, func(node string) bool {
 			return !slices.Contains(w.tried[r.To.Sum], node) && r.TakesPart(node) && !r.IsFinal
 		}) {
@@ -287,6 +293,8 @@ func (w *world) start(h *host, t Task) {
 		if w.bad[t.Version.Sum] == h.name {
 			out.Err = errors.New("web is FATAL")
 		}
+	case CheckSite:
+		out.Failing = w.badPagesOf(t.Version)
 	case Rollback, Adopt:
 		h.uses[subject], h.prepared[t.Version.Sum] = t.Version, true
 	}
@@ -304,6 +312,9 @@ func (w *world) start(h *host, t Task) {
 		}
 		if t.Action == Try && out.Err == nil {
 			w.tried[t.Version.Sum] = append(w.tried[t.Version.Sum], h.name)
+		}
+		if t.Action == CheckSite && out.Err == nil {
+			w.sites[t.Version.Sum] = true
 		}
 		h.core.Finished(subject, out)
 	}

@@ -17,7 +17,7 @@ import (
 
 // This file decides whether a failed deploy or a rollback prints a restore command, and for which snapshot.
 
-// An endedRollout describes a failed deploy or a finished rollback to the data node.
+// An endedRollout describes a failed or degraded deploy, or a finished rollback, to the data node.
 type endedRollout struct {
 	Deploy     int64 `json:"deploy"`
 	To         int   `json:"to"`
@@ -27,16 +27,19 @@ type endedRollout struct {
 	WasCutShort bool `json:"cut_short,omitempty"`
 	// HasMigrated is true if prepare_once is known to have begun.
 	HasMigrated bool `json:"migrated,omitempty"`
+	// HasBadPage is true if the version is in use, but has failed the site check.
+	HasBadPage bool `json:"bad_page,omitempty"`
 }
 
-// AdviseOnMigration returns the notes about snapshots with which a failed deploy or a finished rollback ends.
+// AdviseOnMigration returns the notes about snapshots with which a failed or degraded deploy or a rollback ends.
 func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []string {
-	if r.DataNode == "" || !r.Phase.Ended() || (r.Phase == rollout.Done) != r.ReusesVersion {
+	hasBadPage := len(r.BadPages) > 0
+	if r.DataNode == "" || !r.Phase.Ended() || (r.Phase == rollout.Done) != r.ReusesVersion && !hasBadPage {
 		return nil
 	}
 	ctx, cancel := transit.WithTimeout(caller.With(ctx, caller.Caller{}), 2*quickSurvey)
 	defer cancel()
-	ended := endedRollout{Deploy: r.ID.StartedAt, To: r.To.Number, IsRollback: r.ReusesVersion}
+	ended := endedRollout{Deploy: r.ID.StartedAt, To: r.To.Number, IsRollback: r.ReusesVersion, HasBadPage: hasBadPage}
 	ended.HasMigrated, ended.WasCutShort = r.Times.PrepareOnce > 0, r.FailedNode != r.DataNode
 	nodes := []string{r.DataNode}
 	if ended.IsRollback { // A move leaves the snapshots on the former data node.
@@ -56,15 +59,11 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	return slices.Concat(notes...)
 }
 
-// MentionSnapshot returns a note that names this node's snapshot from before a roll-out's migration, if it has one. The
-// note has no restore command, because the migration has succeeded.
-func (p *Part) MentionSnapshot(r *rollout.Rollout) []string {
-	k := p.findKeeper(r.Subject.Name())
-	if k == nil {
-		return nil
-	}
+// mentionSnapshot returns a note that names the snapshot from before a deploy's migration, if there is one. The note has
+// no restore command, because the migration has succeeded.
+func (k *keeper) mentionSnapshot(deploy int64) []string {
 	for _, s := range k.dir.Snapshots() {
-		if s.PrecedesMigrationOf(r.ID.StartedAt) {
+		if s.PrecedesMigrationOf(deploy) {
 			return []string{fmt.Sprintf("note: %s has the app's files from %s; %s lists the snapshots",
 				k.nameState(s.Folder()), describeMoment(s), doctor.DataCommand(k.app))}
 		}
@@ -83,9 +82,12 @@ func (k *keeper) isOfLiveData(s datadir.Snapshot) bool {
 }
 
 func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error) {
-	if c.Ended.IsRollback {
+	switch {
+	case c.Ended.IsRollback:
 		r.Result.Notes = k.adviseAfterRollback(c.Ended)
-	} else {
+	case c.Ended.HasBadPage:
+		r.Result.Notes = k.mentionSnapshot(c.Ended.Deploy)
+	default:
 		k.markIfHarmless(ctx, c.Ended.Deploy)
 		r.Result.Notes = k.adviseAfterFailure(c.Ended)
 	}

@@ -22,9 +22,7 @@ type SnapshotKeeper interface {
 	WatchMigration(ctx context.Context, r *rollout.Rollout, migrate func() error) error
 	// SettleSnapshots records that a roll-out has succeeded.
 	SettleSnapshots(r *rollout.Rollout)
-	// MentionSnapshot returns a note that names this node's snapshot from before a roll-out's migration, if it has one.
-	MentionSnapshot(r *rollout.Rollout) []string
-	// AdviseOnMigration returns the notes about snapshots with which a failed deploy or a finished rollback ends.
+	// AdviseOnMigration returns the notes about snapshots with which a failed or degraded deploy or a rollback ends.
 	AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []string
 }
 
@@ -89,5 +87,5 @@ func (d *driver) describeForFollower(ctx context.Context, r rollout.Rollout) ops
 			r.Notes = append(slices.Clip(r.Notes), rollout.Note{Note: progress.Message(text)})
 		}
 	}
-	return api.RolloutOf(d.withMissingProcesses(ctx, r))
+	return api.RolloutOf(d.withMissingProcesses(ctx, withUncheckedSite(r)))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // This file keeps the reported result of a roll-out accurate while some nodes still run an older version of the
@@ -49,5 +50,15 @@ func (d *driver) withMissingProcesses(ctx context.Context, r rollout.Rollout) ro
 		}
 	}
 	r.Failing = limitLines(failing)
+	return r
+}
+
+// withUncheckedSite adds a warning to a roll-out that an older Master has ended without the site check.
+func withUncheckedSite(r rollout.Rollout) rollout.Rollout {
+	if r.Phase == rollout.Done && r.NeedsSiteCheck() && r.SiteStep != rollout.SiteChecked {
+		note := progress.Message("warning: a Master with an earlier version of supvisors has ended the roll-out, " +
+			"and has not checked that the site serves; check it yourself, and upgrade the Master")
+		r.Notes = append(slices.Clip(r.Notes), rollout.Note{Note: note})
+	}
 	return r
 }

@@ -30,5 +30,6 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[outputResponse](t, "output-response")
 	formattest.Check[outputCursor](t, "output-cursor")
 	formattest.Check[pageQuery](t, "page-query")
+	formattest.Check[siteReply](t, "site-reply")
 	formattest.Check[rollout.PageResponse](t, "page-response")
 }

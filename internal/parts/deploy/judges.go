@@ -104,7 +104,7 @@ func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Sp
 		g.Old = rollout.SeriesOfServing(g.askSiblings(ctx))
 		g.askOld = func(context.Context) rollout.PageSeries { return rollout.PageSeries{} }
 	}
-	if g.loneWait == 0 && !g.Baseline().Works() && !d.mayHaveSiblings(spec) {
+	if g.loneWait == 0 && !g.Old.Works() && !d.mayHaveSiblings(spec) {
 		g.askSiblings = nil
 	}
 }
@@ -118,7 +118,11 @@ func (d *driver) recallRestoredPage(spec *process.Spec) rollout.PageSeries {
 	for _, id := range d.newPageTrial(&r).listPages() {
 		isFront := id == pageID{program: id.program} || id.entry == spec.MainEntry()
 		if isFront && r.OldPageOf(id.program, id.entry).From == programOf(spec) {
-			return d.oldPages.find(&r, id).expectedAfterRollback()
+			last, before := d.oldPages.find(&r, id).Series, r.PagesBefore.Find(programOf(spec))
+			if before != nil && before.IsGood() && !last.Last.MayShowMaintenance() {
+				return rollout.SeriesOfServing(before)
+			}
+			return last
 		}
 	}
 	return rollout.PageSeries{}

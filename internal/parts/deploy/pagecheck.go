@@ -22,25 +22,18 @@ type pageCheck struct {
 
 // conclude gives the verdict at the end of a soak. It spaces its requests out, so that a brief fault passes.
 func (c *pageCheck) conclude(ctx context.Context) error {
-	if c.Old.IsBad() || c.HasOldBroken() { // The old version may have recovered.
+	if c.Old.IsBad() { // The old version may have recovered.
 		c.Old = c.askOld(ctx)
 	}
-	if !c.Baseline().Works() {
+	if !c.Old.Works() {
 		c.New = c.New.With(c.askNew(ctx))
 		return nil
 	}
 	c.poll(ctx, rollout.ShortPageWait, maxPagePause)
-	err := c.judge(ctx, c.askOld)
-	if err == nil || !c.HasOldBroken() {
-		return err
-	}
-	// Both versions fail, so this may be an outage, which fails the deploy only if it lasts.
-	c.poll(ctx, rollout.DefaultPageWait, maxPagePause)
 	return c.judge(ctx, c.askOld)
 }
 
-// poll asks the replica until it responds well or has entered maintenance mode, until it has failed for the given time,
-// or until ctx ends.
+// poll asks the replica until it responds well, until it has failed for the given time, or until ctx ends.
 func (c *pageCheck) poll(ctx context.Context, limit, minPause time.Duration) {
 	for began := time.Now(); ctx.Err() == nil; {
 		response := c.askNew(ctx)
@@ -49,7 +42,7 @@ func (c *pageCheck) poll(ctx context.Context, limit, minPause time.Duration) {
 		}
 		c.New = c.New.With(response)
 		hasFailed := c.New.Fails() && time.Since(began) >= limit
-		if !c.New.IsBad() || c.HasEnteredMaintenance() || hasFailed {
+		if !c.New.IsBad() || hasFailed {
 			return
 		}
 		wakeup.Sleep(ctx, min(max(time.Since(began)/4, minPause), maxPagePause))

@@ -165,7 +165,7 @@ func TestPageAtEndOfSoak(t *testing.T) {
 	}
 }
 
-func TestPageThatWasGoodBeforeTheDeploy(t *testing.T) {
+func TestOnlyABetterOldVersionCausesRollback(t *testing.T) {
 	bad, closed, recovering := steadyPage(500), steadyPage(503), changingPage(500, 20, 200)
 	for name, test := range map[string]struct {
 		old, next pageScript
@@ -175,24 +175,19 @@ func TestPageThatWasGoodBeforeTheDeploy(t *testing.T) {
 		"brief outage":         {old: recovering, next: recovering},
 		"maintenance":          {old: closed, next: closed},
 		"maintenance begins":   {old: changingPage(200, 1, 503), next: closed},
-		"both fail":            {old: bad, next: bad, fails: true},
-		"old has crashed":      {next: bad, fails: true},
-		"only the old has 503": {old: closed, next: bad, fails: true},
-		"only the new has 503": {old: bad, next: closed, fails: true},
+		"both fail":            {old: bad, next: bad},
+		"old has crashed":      {next: bad},
+		"only the old has 503": {old: closed, next: bad},
+		"only the new has 503": {old: bad, next: closed},
+		"the old serves":       {old: steadyPage(200), next: closed, fails: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			newCheck := func() *pageCheck {
-				c := newScriptedCheck(t.Context(), test.old, test.next)
-				c.Initial = rollout.SeriesOfServing(&rollout.PageResponse{Status: 200})
-				return c
-			}
+			newCheck := func() *pageCheck { return newScriptedCheck(t.Context(), test.old, test.next) }
 			g := pageGate{pageCheck: newCheck(), successorWait: rollout.DefaultPageWait}
 			if got := g.awaitStart(t.Context()); got.HasFailed != test.fails {
 				t.Errorf("%s: got the gate %+v", name, got)
 			}
-			err := newCheck().conclude(t.Context())
-			isWrongError := err != nil && !strings.Contains(err.Error(), "both versions fail")
-			if (err != nil) != test.fails || isWrongError {
+			if err := newCheck().conclude(t.Context()); (err != nil) != test.fails {
 				t.Errorf("%s: got %v at the end of the soak", name, err)
 			}
 		})

@@ -35,7 +35,7 @@ type pageGate struct {
 
 // awaitStart waits until a starting replica may enter RUNNING, and returns its gate.
 func (g *pageGate) awaitStart(ctx context.Context) process.Gate {
-	mustPass := g.Baseline().Works()
+	mustPass := g.Old.Works()
 	if !mustPass {
 		g.Old = rollout.SeriesOfServing(g.awaitBriefly(ctx))
 		if !g.Old.Works() {
@@ -46,10 +46,6 @@ func (g *pageGate) awaitStart(ctx context.Context) process.Gate {
 		}
 	}
 	g.poll(ctx, g.successorWait, minPagePause)
-	if g.HasEnteredMaintenance() { // The earlier page no longer counts, but a sibling may still serve a good one.
-		g.Initial = rollout.PageSeries{}
-		return g.awaitStart(ctx)
-	}
 	hasSibling := false
 	err := g.judge(ctx, func(ctx context.Context) rollout.PageSeries {
 		sibling := g.findSibling(ctx)

@@ -61,15 +61,12 @@ func (o *oldPages) listBad(ctx context.Context, r *rollout.Rollout) (pages []str
 
 // findFault returns "" if the old front page of a program is good, or if no replica can be asked.
 func (o *oldPages) findFault(ctx context.Context, r *rollout.Rollout, program process.Namespec) string {
-	initial := o.find(r, pageID{program: program}).Initial
 	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), program, r.To.Number) {
-		q := pageQuery{Replica: replica.Name, Version: replica.Info.Replica.Version, IsVisit: true}
+		q := pageQuery{Replica: replica.Name, Version: replica.Info.Replica.Version}
 		switch response := o.askNode(ctx, replica.Nick, q); {
 		case response == nil:
 		case !response.IsGood():
 			return "gives " + response.String()
-		case initial.Last.IsComplete && !response.IsComplete:
-			return "no longer loads completely"
 		default:
 			return ""
 		}

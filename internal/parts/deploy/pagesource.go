@@ -78,17 +78,10 @@ type pageQuery struct {
 // oldPage holds the responses of the version that a roll-out replaces.
 type oldPage struct {
 	Rollout rollout.ID `json:"rollout"`
-	// Series has the latest responses since the node's trial began, and Initial those from before the first command.
-	Series  rollout.PageSeries `json:"series"`
+	// Series has the latest responses since the node's trial began.
+	Series rollout.PageSeries `json:"series"`
+	// Initial is unused. Release 0.5 hands it over in an upgrade in place.
 	Initial rollout.PageSeries `json:"initial,omitzero"`
-}
-
-// expectedAfterRollback returns the responses that a restored replica should match.
-func (p oldPage) expectedAfterRollback() rollout.PageSeries {
-	if p.Initial.Works() && !p.Series.Last.MayShowMaintenance() {
-		return p.Initial
-	}
-	return p.Series
 }
 
 // oldPages asks the replicas of old versions on any node, and remembers their responses for the time after their stop.
@@ -143,27 +136,9 @@ func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollou
 }
 
 func (o *oldPages) remember(r *rollout.Rollout, id pageID, series rollout.PageSeries) {
-	o.update(r, id, func(page *oldPage) { page.Series = series })
-}
-
-func (o *oldPages) update(r *rollout.Rollout, id pageID, change func(*oldPage)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	page := o.byPage[id.key()]
-	if page.Rollout != r.ID {
-		page = oldPage{Rollout: r.ID}
-	}
-	change(&page)
-	o.byPage[id.key()] = page
-}
-
-// recordInitial asks for a page before the deploy's first command. A task that is repeated after an upgrade in place
-// keeps the first responses.
-func (o *oldPages) recordInitial(ctx context.Context, r *rollout.Rollout, id pageID) {
-	if o.find(r, id).Initial.Streak == 0 {
-		series := o.askReplicas(ctx, r, id, rollout.PageSeries{})
-		o.update(r, id, func(page *oldPage) { page.Initial = series })
-	}
+	o.byPage[id.key()] = oldPage{Rollout: r.ID, Series: series}
 }
 
 // save returns the remembered responses for an upgrade in place.

@@ -47,7 +47,7 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 		},
 	}
 	c.askNew = func(ctx context.Context) (response rollout.PageResponse) {
-		if baseline := c.Baseline(); baseline.Works() && baseline.Last.IsComplete {
+		if c.Old.Works() && c.Old.Last.IsComplete {
 			response = visitPage(ctx, t.deps, spec, entry, pageTimeout)
 		} else {
 			response = fetchPage(ctx, spec, entry, pageTimeout)
@@ -56,25 +56,12 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 		return response
 	}
 	if slices.Contains(t.judged, program) {
-		page := t.old.find(t.rollout, id)
-		c.Old = page.Series
+		c.Old = t.old.find(t.rollout, id).Series
 		if c.Old.Streak == 0 {
 			c.Old = c.askOld(ctx)
 		}
-		// If other nodes have replaced all old replicas, those nodes have already judged the version. The replica is
-		// then compared with its siblings instead of the initial page.
-		if c.Old.Streak > 0 || !t.servesElsewhere(spec) {
-			c.Initial = page.Initial
-		}
 	}
 	return c
-}
-
-// servesElsewhere reports whether a replica of the same program and version serves on another node.
-func (t pageTrial) servesElsewhere(spec *process.Spec) bool {
-	return slices.ContainsFunc(findSiblings(t.deps.Scheduler.View(), spec, 0), func(r cluster.ReplicaView) bool {
-		return r.Nick != t.deps.NodeName && r.Info.Replica.Version == spec.App.Version
-	})
 }
 
 // isInMaintenance reports whether the old version's latest front page and a new replica's show maintenance mode.
@@ -105,7 +92,7 @@ func (t pageTrial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait
 			continue
 		}
 		c := t.newCheck(ctx, spec, page.Entry)
-		if !c.Baseline().Works() {
+		if !c.Old.Works() {
 			continue
 		}
 		c.poll(ctx, wait, minPagePause)
@@ -125,15 +112,6 @@ func (t pageTrial) listPages() (pages []pageID) {
 		}
 	}
 	return pages
-}
-
-// recordInitialPages requests the old version's pages before a command of the deploy can break them.
-func (t pageTrial) recordInitialPages(ctx context.Context) {
-	var all sync.WaitGroup
-	for _, id := range t.listPages() {
-		all.Go(func() { t.old.recordInitial(ctx, t.rollout, id) })
-	}
-	all.Wait()
 }
 
 // askOldVersion asks the old version before a trial changes anything, and once more before each stop of its replicas.
@@ -197,19 +175,10 @@ func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) err
 		case verdicts[i] != nil:
 			return &supervisor.UnhealthyError{Info: p.Info, Reason: verdicts[i].Error(), IsBadPage: true}
 		case t.notes[checks[i].Program] == nil:
-			t.notes[checks[i].Program] = t.describeCheck(checks[i])
+			t.notes[checks[i].Program] = checks[i].Notes()
 		}
 	}
 	return nil
-}
-
-// describeCheck returns the notes of a check that has passed. A harmful migration can look like maintenance mode, so the
-// notes then name the snapshot.
-func (t pageTrial) describeCheck(c *pageCheck) []progress.Note {
-	if !c.HasEnteredMaintenance() {
-		return c.Notes()
-	}
-	return append(c.Notes(), progress.Messages(t.deps.Data.MentionSnapshot(t.rollout)...)...)
 }
 
 func (t pageTrial) hasLocalOldReplica(spec *process.Spec) bool {

@@ -157,6 +157,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.announceResults()
 	p.spawn(p.followCluster)
 	p.spawn(p.followSoaks)
+	p.spawn(func() { p.newSiteCheck().followBadPages(p.ctx) })
 	p.spawn(p.runRetries)
 	select {
 	case <-ctx.Done():

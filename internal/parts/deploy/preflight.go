@@ -337,6 +337,9 @@ func (d *driver) handleBegin(ctx context.Context, q beginRequest) (v beginRespon
 	if !q.Abort && !q.Order.HasScope {
 		d.completeOrder(ctx, &q.Order)
 	}
+	if !q.Abort && !q.Order.SkipsSiteCheck() {
+		q.Order.PagesBefore = d.newSiteCheck().askBefore(ctx, d.listProgramsOf(q.Order.Subject))
+	}
 	d.wake()
 	// After a timeout, the call to the core below returns the reason why the roll-out cannot start.
 	_, _ = d.await(ctx, func(now *snapshot) bool { return now.isActiveMaster || q.Abort })

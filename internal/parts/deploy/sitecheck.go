@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -67,8 +68,8 @@ func (s siteCheck) conclude(
 		switch f.Judge() {
 		case rollout.SiteSkipped:
 			if f.url != "" {
-				result.warnings = append(result.warnings, fmt.Sprintf("%s: %s is not checked, because no node "+
-					"with a replica has responded; see supervisorctl doctor", program, f.url))
+				result.warnings = append(result.warnings, fmt.Sprintf("%s: %s is not checked, because no replica "+
+					"could be asked; see supervisorctl doctor", program, f.url))
 			}
 		case rollout.SitePasses:
 			if f.HasProblem {
@@ -101,7 +102,7 @@ func (s siteCheck) store(ctx context.Context, change cluster.ChangeSettings) {
 // siteFinding is what the site check has seen of one program.
 type siteFinding struct {
 	rollout.SiteEvidence
-	// url is empty if the program has had no replica to ask.
+	// url is empty if the program has no front page, or is stopped.
 	url string
 }
 
@@ -129,9 +130,7 @@ func (s siteCheck) poll(ctx context.Context, program process.Namespec, before *r
 	wait := rollout.ShortPageWait
 	for began := time.Now(); ctx.Err() == nil; {
 		url, replicas := s.findReplicas(program)
-		if len(replicas) > 0 {
-			f.url = url
-		}
+		f.url = cmp.Or(url, f.url)
 		// If the replicas have stopped since, their last responses count.
 		if replies := s.askReplicas(ctx, replicas); len(replies) > 0 {
 			f.Final, f.PassesReadyCheck = nil, false
@@ -153,14 +152,15 @@ func (s siteCheck) poll(ctx context.Context, program process.Namespec, before *r
 }
 
 // findReplicas returns the URL of a program's front page, and the RUNNING replicas in random order, but the healthy ones
-// first. It omits the copies that are about to stop, whose pages say nothing about the result of a command.
+// first. It omits the copies that are about to stop, whose pages say nothing about the result of a command. The URL is
+// empty if the program has no front page, or is stopped.
 func (s siteCheck) findReplicas(program process.Namespec) (url string, replicas []cluster.ReplicaView) {
 	p := s.deps.Scheduler.View().Program(program)
 	if p == nil {
 		return "", nil
 	}
 	page, exists := p.Definition.FrontPage()
-	if !exists {
+	if !exists || p.Desired == 0 {
 		return "", nil
 	}
 	var unhealthy []cluster.ReplicaView

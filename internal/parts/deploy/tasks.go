@@ -29,6 +29,10 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		o.Time = time.Now().Unix()
 		o.IsSick = d.isSickAfter(t, o.Err)
 	}()
+	if t.Action == rollout.CheckSite { // The Master needs no version of its own for that.
+		defer d.reportWaits(ctx, t)()
+		return d.checkSite(ctx, r)
+	}
 	if t.Action == rollout.Commit {
 		o.Failing = d.describeTolerated(k, r.Subject)
 	}
@@ -72,7 +76,6 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	}
 	switch t.Action {
 	case rollout.Prepare:
-		d.newPageTrial(r).recordInitialPages(ctx)
 		o.Err = d.adviseOnBadPages(ctx, r, k.prepare(ctx, t))
 		d.recordFailure(ctx, title+" cannot be prepared", o.Err)
 	case rollout.Migrate:

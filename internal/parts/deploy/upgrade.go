@@ -61,7 +61,8 @@ func (p *Part) addPauses(n int) {
 // isRepeatedAfterUpgrade reports whether an in-place upgrade interrupts a task and repeats it afterwards. The
 // upgrade does not wait for these tasks, because their duration depends on the user's settings.
 func isRepeatedAfterUpgrade(t rollout.Task) bool {
-	return slices.Contains([]rollout.Action{rollout.Prepare, rollout.Try, rollout.Launch, rollout.Confirm}, t.Action)
+	repeated := []rollout.Action{rollout.Prepare, rollout.Try, rollout.Launch, rollout.Confirm, rollout.CheckSite}
+	return slices.Contains(repeated, t.Action)
 }
 
 func (d *driver) runningTasks() []rollout.Task {

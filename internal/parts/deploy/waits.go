@@ -75,6 +75,8 @@ func (d *driver) describeWaits(t rollout.Task) map[string]progress.Note {
 		waits["task"] = newWait("the prepare_once command")
 	case rollout.RunAfter:
 		waits["task"] = newWait("the after command")
+	case rollout.CheckSite:
+		waits["task"] = newWait("the front page to serve")
 	case rollout.Launch:
 		for _, text := range findUnsettled(d.deps.Scheduler.View(), &t.Rollout).changing {
 			waits[text] = newWait("a replica: " + text)

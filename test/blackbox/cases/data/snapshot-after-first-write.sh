@@ -1,6 +1,6 @@
 #!/bin/bash
 # A deploy directly after an app's first write takes a snapshot. Its migration makes both versions give status 503.
-# The warning says that the page was good before, and names the snapshot without advising a restore.
+# The deploy fails its site check, and names the snapshot without advising a restore.
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
@@ -8,12 +8,12 @@ nodes=1
 shared=$'written_files=refuse\nshared=pages/'
 own=$shared version v1 '' max_per_node=1
 own="$shared
-prepare_once=touch $d/flags/closed" version v2 '' max_per_node=1
+prepare_once=touch $d/flags/closed" version v2 '' max_per_node=1 ready_timeout=10
 sed -i "s|time.monotonic() < warm_at|os.path.exists(D + '/flags/closed')|" "$d"/v[12]/bin/web
 gates
 form
 launch v1
 date >"$d/1/d.apps/shop/shared/pages/first.txt"
-ends_with 0 'status 503.*status 200 before the deploy.*snapshot-[0-9]+-n1' sv 1 deploy "$d/v2" --soak 1
+ends_with 1 'snapshot-[0-9]+-n1.*does not serve.*status 503' sv 1 deploy "$d/v2" --soak 1
 [[ $said != *'data restore'* ]] || wrong "the deploy advises a restore: $said"
 right "the deploy has taken a snapshot, and names it"

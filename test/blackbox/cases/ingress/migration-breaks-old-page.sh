@@ -1,8 +1,8 @@
 #!/bin/bash
-# A migration breaks the old version, which does not excuse a broken new one. Each failed deploy says that it leaves a
-# bad page, and how to go forward. A corrected version then passes.
+# A migration breaks the old version, which does not excuse a broken new one. That version stays, and its deploy fails, also
+# when it is repeated. Each failed deploy says how to go forward. A corrected version passes, and ends the problem.
 # needs: root curl ip ss unshare
-# weight: 3
+# weight: 5
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1
@@ -15,10 +15,11 @@ version corrected
 gates
 form
 launch v1
-ends_with 1 'both versions fail' ship 1 broken
-says 'restored version has a bad page: .* gives status 500'
-says 'To go forward'
+ends_with 1 'version 2 of shop is in use, but the site does not serve.*gives status 500' ship 1 broken
+says 'To go forward.*rollback shop 1'
+ends_with 1 'the site does not serve' ship 1 broken
 ends_with 1 'version in use has a bad page: .* gives status 500' ship 1 unfinished
 must 0 ship 1 corrected
+must 0 sv 1 apps shop
 expect "the corrected version" 'corrected n1 200' ask 1 /
 right "the deploy that breaks the site fails"
