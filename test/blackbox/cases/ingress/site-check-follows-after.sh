@@ -2,7 +2,7 @@
 # A deploy behind maintenance mode only warns. But if after ends that mode and the new version gives 500, the deploy fails.
 # Its problem stands on all nodes, outlasts a forced deploy and the Master, and voids the excuse until the page serves.
 # needs: root curl ip ss unshare
-# weight: 8
+# weight: 6
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=2
@@ -10,7 +10,8 @@ own="after=rm $d/flags/down" version broken sick ready_timeout=10 nodes=n2
 version good '' ready_timeout=10 nodes=n2
 sed -i "s|^\( *\)if page == 'hold': wait|\1if os.path.exists(D + '/flags/down'): return self.answer(503)\n&|" "$d"/{good,broken}/bin/web
 problem='its front page does not serve'
-gates
+gates "[notify:default]
+command=sh -c 'cat >>$d/flags/alerts'"
 form
 launch good
 touch "$d/flags/down"
@@ -18,6 +19,7 @@ ends_with 0 'warning: .*status 503 before the command' ship 1 good
 ends_with 1 'version 3 of shop is in use, but the site does not serve.*status 500' ship 1 broken
 ends_with 2 "$problem" sv 1 doctor
 ends_with 1 degraded sv 2 apps shop
+await "no alert names the page" grep -qs "$problem" "$d/flags/alerts"
 
 touch "$d/flags/down"
 ends_with 1 'the site does not serve.*status 503' sv 1 rollback shop
