@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -25,6 +26,9 @@ type program struct {
 	failures  failureDetector
 	versions  []*version
 	proof     startProof
+	// newest is the highest version among the last replicas that served. rolledBack is when it last fell, or zero.
+	newest     int
+	rolledBack time.Time
 }
 
 type version struct {
@@ -44,6 +48,8 @@ type version struct {
 	goodLocal, goodEntered GoodSpell
 	// streak covers the requests that entered at this node while no other version served.
 	streak failureStreak
+	// failingSince is the failureDetector.since of the last time at which no other version served.
+	failingSince time.Time
 }
 
 // findVersion returns nil if p is nil, or has no such version.
@@ -80,6 +86,21 @@ func (p *program) setReplicas(running []route.Replica) {
 	// The serving versions come first, followed by those that have ended longest ago.
 	slices.SortStableFunc(p.versions, func(a, b *version) int { return a.ended.Compare(b.ended) })
 	p.versions = slices.Delete(p.versions, len(serves), max(len(serves), len(p.versions)-maxEndedVersions))
+	if p.isServing {
+		p.setNewest(slices.Max(slices.Collect(maps.Keys(serves))))
+	}
+}
+
+// setNewest forgets the failures of a version that a rollback has withdrawn. They stay if the restored version already
+// had them when it was replaced.
+func (p *program) setNewest(number int) {
+	isRollback := number < p.newest
+	p.newest = number
+	isInherited := !p.failures.since.IsZero() && p.failures.since.Equal(p.findVersion(number).failingSince)
+	if isRollback && !isInherited {
+		p.failures = failureDetector{}
+		p.rolledBack = time.Now()
+	}
 }
 
 func (p *program) add(now time.Time, c route.ProgramCounts) {
@@ -88,14 +109,22 @@ func (p *program) add(now time.Time, c route.ProgramCounts) {
 	p.history.add(now.Sub(p.created), c)
 	p.unavailable.add(now, Tally{Requests: c.Unavailable, Failed: c.Unavailable})
 	if p.isServing { // Otherwise a user has stopped the program, or its replicas have a problem of their own.
-		p.failures.add(now, c)
+		if estimateBeginning(now, c).Sub(p.rolledBack) >= reportLag {
+			p.failures.add(now, c)
+		}
 		p.regressed.add(now, Tally{Failed: c.Regressed})
 		p.proof.add(now, tallyResponses(c))
 		if v := p.soleVersion(now); v != nil {
 			v.goodEntered.add(now, tallyResponses(c))
 			p.addToStreak(now, v, c)
+			v.failingSince = p.failures.since
 		}
 	}
+}
+
+// estimateBeginning returns the average time at which the requests of a report began.
+func estimateBeginning(now time.Time, c route.ProgramCounts) time.Time {
+	return now.Add(-c.DurationSum / time.Duration(max(tallyResponses(c).Requests, 1)))
 }
 
 func (p *program) haveFailuresEndedWithVersion(now time.Time) bool {

@@ -214,3 +214,29 @@ func TestFailuresEndWithVersion(t *testing.T) {
 		check(t, "after further failures", r.LastingFailures()[web].HasEndedWithVersion, false)
 	})
 }
+
+func TestRollbackForgetsFailuresOfWithdrawnVersion(t *testing.T) {
+	for name, test := range map[string]struct {
+		oldFailures uint64
+		tables      [][]int
+		want        int
+	}{
+		"failed spare":             {tables: [][]int{{1, 2}}},
+		"replaced version":         {tables: [][]int{{1, 2}, {2}, {1, 2}}},
+		"no replica in between":    {tables: [][]int{{2}, {}}},
+		"old version failed first": {oldFailures: 1, tables: [][]int{{1, 2}, {2}}, want: 1},
+	} {
+		withRecorder(t, func(t *testing.T, r *Recorder) {
+			repeat(r, 60, time.Second, newReport(1, 1, test.oldFailures))
+			for _, versions := range test.tables {
+				r.SetTable(newTable(versions...))
+				repeat(r, 45*len(versions), time.Second, newReport(2, 1, 1))
+			}
+			r.SetTable(newTable(1))
+			repeat(r, 1, time.Second, newReport(2, 0, 5))
+			check(t, name, len(r.LastingFailures()), test.want)
+			repeat(r, 40, time.Second, newReport(1, 1, 1))
+			check(t, name+", after failures of the restored version", len(r.LastingFailures()), 1)
+		})
+	}
+}

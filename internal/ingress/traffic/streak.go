@@ -56,7 +56,7 @@ func (p *program) describeStreak(now time.Time) (f Failures, isLasting bool) {
 // served, because requests that hang can outlast their version by minutes.
 func (p *program) addToStreak(now time.Time, v *version, c route.ProgramCounts) {
 	t := tallyResponses(c)
-	began := now.Add(-c.DurationSum / time.Duration(max(t.Requests, 1)))
+	began := estimateBeginning(now, c)
 	servedThen := func(other *version) bool { return other != v && began.Sub(other.ended) < reportLag }
 	if t.successes() > 0 || !slices.ContainsFunc(p.versions, servedThen) {
 		v.streak.add(now, c)
