@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
@@ -178,7 +179,7 @@ func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 		t.soak = nil
 	case !isSame && (h.info.State == process.Stopping || h.info.Replica.UnhealthyStop != ""):
 		t.failure = "its node has had to stop it; see supervisorctl why " + v.Name.String()
-	case !isSame && !l.options.HasDomain && t.hasEndedAsBefore(r.control.before[l.controlledID(v)], h.info):
+	case !isSame && t.hasEndedAsBefore(r.control.before[l.controlledID(v)], h.info, l.options.HasDomain):
 		t.hasPassed = true
 		s.removeHalt(t.program)
 	case !isSame:
@@ -193,17 +194,23 @@ func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 }
 
 // hasEndedAsBefore reports whether the soaking child has exited by design, like a worker that limits its own lifetime.
-// The replica must have restarted by itself with the old secrets too, and the new child must have run at least half as
-// long as the old one. before describes the replica when the restart began.
-func (t *secretsTrial) hasEndedAsBefore(before ReplicaView, ended *ProcessInfo) bool {
+// before describes the replica when the restart began.
+func (t *secretsTrial) hasEndedAsBefore(before ReplicaView, ended *ProcessInfo, hasDomain bool) bool {
 	old, soaked := before.Info, t.soak.Replica.Info
-	isComparable := old != nil && before.Identifier == t.soak.Replica.Identifier && !before.hasSecretsOf(t.To)
-	if !isComparable || !ended.hasSucceeded() || !ended.WillRestart {
+	if old == nil || before.Identifier != t.soak.Replica.Identifier || before.hasSecretsOf(t.To) {
 		return false
 	}
-	hasRestartedItself := old.Restarts > 0 || soaked.Restarts > 0
-	oldLifetime, lifetime := soaked.StartMono-old.StartMono, ended.StopMono-soaked.StartMono
-	return hasRestartedItself && lifetime >= oldLifetime/2
+	between := func(from, to float64) time.Duration { return time.Duration((to - from) * float64(time.Second)) }
+	predecessor := process.Predecessor{
+		HasRecycled: old.Restarts > old.Repairs || soaked.Restarts > soaked.Repairs,
+		Lifetime:    between(old.StartMono, soaked.StartMono),
+	}
+	return predecessor.Excuses(process.Exit{
+		IsExpected:  ended.hasSucceeded(),
+		WillRestart: ended.WillRestart,
+		HasDomain:   hasDomain,
+		Lifetime:    between(soaked.StartMono, ended.StopMono),
+	})
 }
 
 // assessSoak returns the view of a replica with the progress of its soak, and whether that soak decides its progress.

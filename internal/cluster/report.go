@@ -164,6 +164,8 @@ type ProcessInfo struct {
 
 	// Restarts counts the automatic restarts since the last requested start.
 	Restarts int `json:"restarts,omitempty"`
+	// Repairs counts those Restarts that did not follow an expected exit. Releases up to 0.5 leave it at 0.
+	Repairs int `json:"repairs,omitempty"`
 	// FlappingUntil is when the process stops counting as flapping, in Unix seconds. See process.Info.Flapping.
 	FlappingUntil float64 `json:"flapping_until,omitempty"`
 

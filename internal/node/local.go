@@ -64,6 +64,7 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		Awaited:        p.Info.Awaited,
 		Unhealthy:      p.Info.Unhealthy.Reason,
 		Restarts:       p.Info.Restarts,
+		Repairs:        p.Info.Repairs,
 		FlappingUntil:  Wall(p.Info.FlappingUntil),
 		NextRun:        Wall(p.Info.NextRun),
 		Job:            p.Spec.Schedule != "",

@@ -19,6 +19,8 @@ const (
 // or a stop that the daemon initiated, for example because of memory_restart.
 type Restarts struct {
 	Count int `json:"count"`
+	// Repairs counts the restarts that did not follow an expected exit. Releases up to 0.5 leave it at 0.
+	Repairs int `json:"repairs,omitempty"`
 	// Latest holds the times of the most recent restarts, oldest first. Unused entries are zero.
 	Latest [flappingRestarts]time.Time `json:"latest"`
 }
@@ -30,6 +32,9 @@ type Restarts struct {
 func (s *step) recordRestart() {
 	r := &s.m.Restarts
 	r.Count++
+	if s.m.State != Exited || !s.m.Expected {
+		r.Repairs++
+	}
 	if s.spec.IsInApp() && (s.m.State == Backoff || s.m.State == Fatal) {
 		return
 	}

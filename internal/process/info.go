@@ -91,6 +91,7 @@ type Info struct {
 	DelayedRun int64
 
 	Restarts int // Restarts counts automatic restarts since the last requested start.
+	Repairs  int // Repairs counts those Restarts that did not follow an expected exit.
 	// FlappingUntil is the time until which the process counts as being in a restart loop, or zero.
 	FlappingUntil time.Time
 

@@ -323,6 +323,7 @@ func (m *Machine) Info() Info {
 		Cause:        m.m.Cause,
 		Waiting:      m.waitingFor(),
 		Restarts:     m.m.Restarts.Count,
+		Repairs:      m.m.Restarts.Repairs,
 		ExtraArgs:    m.m.ExtraArgs,
 		Disabled:     m.m.Disabled,
 		NextRun:      m.m.NextRun,

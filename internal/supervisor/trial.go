@@ -39,7 +39,7 @@ type TrialConfig struct {
 
 // A Trial applies a change to one process or batch of replicas at a time, and then monitors them until Close. A
 // process is healthy if it is RUNNING, has passed its health check, and does not exit. Jobs and one-shot
-// programs may exit with an expected status.
+// programs may exit with an expected status, and so may a worker whose process.Predecessor did.
 //
 // Failed, Err and Result may be called from any goroutine. The other methods must not be called concurrently.
 type Trial struct {
@@ -64,6 +64,8 @@ type Trial struct {
 	spares *spareStep
 	// replicaRestarts has the replicas that the node held when the trial began, with their numbers of restarts.
 	replicaRestarts map[*proc]uint64
+	// predecessors has an entry for each program whose old version has recycled on this node.
+	predecessors map[process.Namespec]process.Predecessor
 
 	mu       sync.Mutex
 	err      error // err is the first failure of the trial.
@@ -92,6 +94,10 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 	}
 	t := &Trial{cfg: cfg, s: s, failed: make(chan struct{}), progress: make(chan struct{})}
 	t.replicaRestarts = s.countReplicaRestarts()
+	t.predecessors = map[process.Namespec]process.Predecessor{}
+	for _, m := range s.current.Load().all() {
+		t.notePredecessor(m, m.Info())
+	}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	return t
 }

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -113,6 +114,29 @@ func (t *Trial) mayExit(m *proc, ran bool) bool {
 	return t.isOneShot(m) ||
 		!ran && !m.isReplica() &&
 			(restart == process.RestartNever || restart == process.RestartUnexpected && m.spec.StartSecs == 0)
+}
+
+// notePredecessor records whether the old version of m's program has recycled. old describes one of its processes. The
+// record also applies to spares and added replicas, which replace no process.
+func (t *Trial) notePredecessor(m *proc, old process.Info) {
+	awaitsRestart := old.State == process.Exited && old.Expected && old.WillRestart(m.spec)
+	if old.Restarts == old.Repairs && !awaitsRestart {
+		return
+	}
+	lifetime := time.Since(old.Start)
+	if old.Stop.After(old.Start) {
+		lifetime = old.Stop.Sub(old.Start)
+	}
+	t.predecessors[m.programName()] = process.Predecessor{HasRecycled: true, Lifetime: lifetime}
+}
+
+// predecessorOf returns the standard for the exits of m. A lenient trial restores a version that has run before, and
+// the version that it replaces says nothing about how that one exits.
+func (t *Trial) predecessorOf(m *proc) process.Predecessor {
+	if t.cfg.Lenient {
+		return process.Predecessor{HasRecycled: true}
+	}
+	return t.predecessors[m.programName()]
 }
 
 // startsWhenDown reports whether the trial should start a process that is down, and otherwise the reason to

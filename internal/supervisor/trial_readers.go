@@ -140,7 +140,7 @@ func (t *Trial) restartReader(m *proc, before processState) bool {
 	restarted := t.restartProcess(m, before, false)
 	if restarted && w != nil {
 		t.needsSoak = true
-		t.await(t.ctx, func() bool { return !w.runningSince.Before(began) || w.phase >= phaseStopped })
+		t.await(t.ctx, func() bool { return !w.runningSince.Before(began) || w.phase >= phaseRecycling })
 	}
 	return restarted
 }

@@ -69,7 +69,8 @@ func (t *Trial) IncludeReplicas(since time.Time, wanted, wasDown func(*process.S
 			continue
 		}
 		tolerated := existed && wasDown(m.spec)
-		if m.Counts().Restarts > restarts && info.State.IsRunning() && !tolerated {
+		hasOnlyRecycled := t.predecessorOf(m).HasRecycled && info.Repairs == 0 && !m.spec.HasDomain()
+		if m.Counts().Restarts > restarts && info.State.IsRunning() && !tolerated && !hasOnlyRecycled {
 			t.fail(&UnhealthyError{Info: info, Reason: "it has exited during the roll-out"})
 		}
 		t.recordStart(m.namespec(), false)

@@ -379,3 +379,35 @@ func TestFailedSetResumesDependents(t *testing.T) {
 		expectText(t, "states", w.states(), "g:php RUNNING, g:web RUNNING")
 	})
 }
+
+func TestTrialAcceptsRecycling(t *testing.T) {
+	const exited = "g:a is EXITED"
+	for name, tt := range map[string]struct {
+		before, after string
+		isLenient     bool
+		err           string
+	}{
+		"as before":           {before: "exit 0 4", after: "exit 0 3"},
+		"with a health check": {before: "exit 0 4", after: "exit 0 3;alive_check=exit 0 0"},
+		"failing check":       {before: "exit 0 4", after: "exit 0 3;alive_check=exit 1 0", err: exited},
+		"no earlier exit":     {before: "run", after: "exit 0 3", err: exited},
+		"earlier crash":       {before: "exit 1 4", after: "exit 0 3", err: exited},
+		"crash":               {before: "exit 0 4", after: "exit 1 3", err: exited},
+		"much shorter run":    {before: "exit 0 20", after: "exit 0 3", err: exited},
+		"rollback":            {before: "run", after: "exit 0 3", isLenient: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			worker := func(command string) string { return grouped("a " + command + ";autorestart=true") }
+			changeTo(t, worker(tt.before), worker(tt.after), func(t *testing.T, w *world) {
+				time.Sleep(32 * time.Second)
+				cfg := TrialConfig{Lenient: tt.isLenient, Ran: map[process.Namespec]bool{ns("g:a"): tt.isLenient}}
+				began, trial := time.Now(), w.trial(t.Context(), cfg)
+				trial.Update(allGroups)
+				expectText(t, "error", errorText(trial.Soak(t.Context(), soak)), tt.err)
+				if took := time.Since(began); took > soak+3*time.Second {
+					t.Errorf("the trial took %v, although the soak is %v", took, soak)
+				}
+			})
+		})
+	}
+}

@@ -329,6 +329,7 @@ func (r *replacement) startSuccessor(m *proc, predecessor processState) *watcher
 	if args := predecessor.info.ExtraArgs; args != "" && predecessor.isUp() {
 		_ = m.SetExtraArgs(r.cfg.DaemonCtx, args) // The start below reports the same error.
 	}
+	r.notePredecessor(m, predecessor.info)
 	watch, err := r.startAnew(m, isDown)
 	if err != nil {
 		r.fail(err)

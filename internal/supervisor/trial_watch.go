@@ -37,6 +37,7 @@ const (
 	phaseStarting   phase = iota // The process is not RUNNING yet, or is being restarted.
 	phaseChecking                // The process is RUNNING, but has not passed its health check yet.
 	phaseHealthy                 // The process is RUNNING and has passed its health check.
+	phaseRecycling               // The process has exited as its predecessor did, and waits for its restart.
 	phaseStopped                 // The process was stopped on request. Monitoring resumes if it starts.
 	phaseRemoved                 // The Master has removed the replica. Monitoring resumes if it returns.
 	phaseNoMajority              // The replica cannot start without a majority. Monitoring resumes if it starts.
@@ -46,10 +47,11 @@ const (
 // watcher monitors the health of one process until the trial ends.
 type watcher struct {
 	criteria
-	trial     *Trial
-	name      process.Namespec
-	hasBudget bool
-	recheck   chan struct{} // A send on recheck requests another health check.
+	predecessor process.Predecessor
+	trial       *Trial
+	name        process.Namespec
+	hasBudget   bool
+	recheck     chan struct{} // A send on recheck requests another health check.
 
 	// Trial.mu guards these fields.
 	phase        phase
@@ -61,6 +63,8 @@ type watcher struct {
 	timeout     <-chan time.Time // timeout limits the time in phaseStarting.
 	checked     <-chan error     // checked receives the result of the health check.
 	cancelCheck context.CancelFunc
+	// wasHealthy is true once a child has passed its health check, and hasRecycled once an exit has been excused.
+	wasHealthy, hasRecycled bool
 }
 
 // observation is a snapshot of a monitored process after one of its changes.
@@ -77,6 +81,7 @@ func (w *watcher) isPending() bool { return w.phase == phaseStarting || w.phase 
 func (t *Trial) watch(m *proc, watch *child.Watch, c criteria) *watcher {
 	w := &watcher{criteria: c, trial: t, name: m.namespec(), recheck: make(chan struct{}, 1), cancelCheck: func() {}}
 	w.hasBudget = m.hasBudget()
+	w.predecessor = t.predecessorOf(m)
 	t.mu.Lock()
 	t.watchers = append(t.watchers, w)
 	t.mu.Unlock()
@@ -176,6 +181,10 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	case info.State == process.Exited && info.Expected && w.mayExit:
 		w.enter(phaseFinal)
 		return true
+	case info.State == process.Exited && w.isRecycling():
+		w.hasRecycled = true
+		w.predecessor.Lifetime = 0 // The first run has passed, and later ones may be shorter.
+		w.enter(phaseRecycling)
 	case info.State == process.Exited, info.State == process.Unknown, hasFailed(&info), isUnhealthy,
 		info.Cause.Kind == caller.ReasonDaemonEnds:
 		return w.fail(info, "")
@@ -199,6 +208,18 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 		w.timeout = time.After(max(spec.StartTimeout(), spec.StopTimeout()) + startLimit)
 	}
 	return false
+}
+
+// isRecycling reports whether the last exit is one that the predecessor excuses. No exit replaces a health check.
+func (w *watcher) isRecycling() bool {
+	info, spec := &w.last.info, w.last.process.spec
+	isChecked := w.wasHealthy || spec.HealthCheck().Kind == process.NoCheck
+	return isChecked && w.predecessor.Excuses(process.Exit{
+		IsExpected:  info.Expected,
+		WillRestart: info.WillRestart(spec),
+		HasDomain:   spec.HasDomain(),
+		Lifetime:    info.Stop.Sub(info.Start),
+	})
 }
 
 // isIdle reports whether a process stays as it is until a request starts it or its dependency.
@@ -270,6 +291,7 @@ func (w *watcher) startCheck(ctx context.Context) {
 func (w *watcher) handleCheck(err error) (over bool) {
 	switch {
 	case err == nil:
+		w.wasHealthy = true
 		w.enter(phaseHealthy)
 	// The process has gone down. The next observation carries the reason.
 	case errors.Is(err, process.ErrNotRunning), errors.Is(err, child.ErrClosed):
@@ -285,7 +307,7 @@ func (w *watcher) enter(next phase) {
 	t := w.trial
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if next == phaseChecking {
+	if next == phaseChecking && !w.hasRecycled { // Recycling does not extend the soak.
 		w.runningSince = time.Now()
 	}
 	w.phase = next
