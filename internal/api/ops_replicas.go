@@ -57,7 +57,7 @@ type ReplicaResult struct {
 	ops.ProcessResult
 	// Node is the nick of the node that holds the replica, or "" if the replica is pending.
 	Node string `xmlrpc:"node"`
-	// Warning says that the program's page has turned bad in a restart.
+	// Warning describes a bad page that has not failed the request.
 	Warning string `xmlrpc:"warning,omitempty"`
 }
 
@@ -156,6 +156,7 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 func (o *operations) controlReplicas(
 	ctx context.Context, view *cluster.View, request cluster.ControlReplicas, askMaster func() ([]ReplicaResult, error),
 ) ([]ReplicaResult, error) {
+	site := o.beginSiteCheck(ctx, view, request)
 	result, err := o.scheduler.Ask(ctx, request)
 	if err != nil {
 		return nil, err
@@ -173,6 +174,9 @@ func (o *operations) controlReplicas(
 		}
 	}
 	results := newReplicaResults(view, outcomes)
+	if err := site.conclude(ctx, outcomes, results); err != nil {
+		return nil, err
+	}
 	pages := o.newPageWarner(o.scheduler.View())
 	for i, r := range results {
 		if request.IsForced && r.Warning == "" {

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -49,6 +50,11 @@ type Rollouts interface {
 	HandOverVersions(context.Context) error
 	// WarnAboutPage requests the front page of a RUNNING replica, and returns a warning if the page is bad, or else "".
 	WarnAboutPage(context.Context, cluster.ReplicaView) string
+	// AskPagesBefore makes the one request for each front page that precedes a restart.
+	AskPagesBefore(ctx context.Context, programs []process.Namespec) rollout.PagesBefore
+	// CheckSite runs the last step of a restart for one program, and raises or ends the problem of its front page. It
+	// returns an error only if ctx ends first.
+	CheckSite(ctx context.Context, program process.Namespec, before rollout.PagesBefore) (SiteResult, error)
 	// LocalVersions returns the state of each configuration set and release as this node knows it. It does not
 	// block.
 	LocalVersions() []LocalVersion

@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// pageWarner finds the bad pages that have not halted a command, because they were bad before or the command was forced.
-// It asks only one replica of a program on each node, since a page may hang.
+// pageWarner finds the bad pages after the commands that end without a site check: a drain, a rebalance and a forced
+// restart. It asks only one replica of a program on each node, since a page may hang.
 type pageWarner struct {
 	view     *cluster.View
 	rollouts Rollouts

@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../ingress.bash"
 nodes=1
 for v in v1 v2; do
-	version $v '' replicas=2 '[program:worker]' "command=$d/probe"
+	version $v '' replicas=2 ready_timeout=10 '[program:worker]' "command=$d/probe"
 	mv "$d/$v/bin/web" "$d/$v/bin/server"
 	script "$d/$v/bin/web" "[ \$DB_PASSWORD = correct-one ] || set -- sick; exec ./bin/server \"\$@\""
 done
@@ -40,6 +40,5 @@ check_advice requests
 must '0|1' sv 1 rollback shop --soak 0
 grep -q 'shop:worker do not have yet: DB_PASSWORD' <<<"$said" || wrong "the rollback does not name the secret: $said"
 ! grep -qE 'shop:web do not have|mistyped' <<<"$said" || wrong "the rollback says too much: $said"
-must 0 sv 1 restart 'shop:*'
-! grep -qw page <<<"$said" || wrong "the restart is blamed for a page that was bad before: $said"
+ends_with 1 'the site does not serve' sv 1 restart 'shop:*'
 right "doctor and rollback name the secret"

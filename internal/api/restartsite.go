@@ -1,0 +1,89 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// SiteResult is the result of the site check for one program. Both texts are empty if its front page serves.
+type SiteResult struct{ Failure, Warning string }
+
+// restartSiteCheck ends a restart with the last step of a deploy. Its zero value checks nothing.
+type restartSiteCheck struct {
+	rollouts Rollouts
+	programs []process.Namespec
+	before   rollout.PagesBefore
+}
+
+// beginSiteCheck requests the front pages that a restart concerns, before the restart changes anything.
+func (o *operations) beginSiteCheck(ctx context.Context, v *cluster.View, r cluster.ControlReplicas) restartSiteCheck {
+	if r.Verb != cluster.VerbRestart || r.IsForced || o.rollouts == nil {
+		return restartSiteCheck{}
+	}
+	c := restartSiteCheck{rollouts: o.rollouts}
+	for _, p := range v.Programs {
+		isNamed := func(name process.Namespec) bool {
+			named, _ := v.FindReplicas(name)
+			return named == p || name.WholeGroup() && name.Group == p.Name.Group
+		}
+		if p.Options.HasDomain && slices.ContainsFunc(r.Names, isNamed) {
+			c.programs = append(c.programs, p.Name)
+		}
+	}
+	c.before = o.rollouts.AskPagesBefore(ctx, c.programs)
+	return c
+}
+
+// conclude checks each program of which the restart has left a replica RUNNING, and adds the findings to results. It
+// does so after a halted restart too, because the problem that it raises keeps a repetition from being excused.
+func (c restartSiteCheck) conclude(ctx context.Context, outcomes []cluster.ReplicaOutcome, results []ReplicaResult) error {
+	errs := make([]error, len(c.programs))
+	findings := make([]SiteResult, len(c.programs))
+	var all sync.WaitGroup
+	for i, program := range c.programs {
+		isRunning := func(o cluster.ReplicaOutcome) bool {
+			return o.Program == program && o.Info != nil && o.Info.State == process.Running
+		}
+		if slices.ContainsFunc(outcomes, isRunning) {
+			all.Go(func() { findings[i], errs[i] = c.rollouts.CheckSite(ctx, program, c.before) })
+		}
+	}
+	all.Wait()
+	for i, program := range c.programs {
+		if r := findLastSuccess(program, outcomes, results); r != nil {
+			r.addSiteResult(findings[i])
+		}
+	}
+	return cmp.Or(errs...)
+}
+
+// findLastSuccess returns the last result in which a replica of a program has succeeded, or nil.
+func findLastSuccess(program process.Namespec, outcomes []cluster.ReplicaOutcome, results []ReplicaResult) *ReplicaResult {
+	for i, r := range slices.Backward(results) {
+		name := process.Namespec{Group: r.Group, Process: r.Name}
+		isOfProgram := func(o cluster.ReplicaOutcome) bool { return o.Name == name && o.Program == program }
+		if r.Status == rpc.Success && slices.ContainsFunc(outcomes, isOfProgram) {
+			return &results[i]
+		}
+	}
+	return nil
+}
+
+// addSiteResult reports a failure with the same fault as a failure at the gate, which clients of all releases know.
+func (r *ReplicaResult) addSiteResult(site SiteResult) {
+	r.Warning = cmp.Or(site.Warning, r.Warning)
+	if site.Failure != "" {
+		text := fmt.Sprintf("%s: it has restarted, but the site does not serve: %s. "+
+			"Correct the cause, such as a changed secret, and restart again",
+			process.Namespec{Group: r.Group, Process: r.Name}, site.Failure)
+		r.ProcessResult = newProcessResult(r.Group, r.Name, rpc.NewFault(rpc.StillRunning, text))
+	}
+}
