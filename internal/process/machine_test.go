@@ -445,6 +445,7 @@ func TestInfo(t *testing.T) {
 		Start:     epoch.Add(time.Second),
 		Killing:   true,
 		Restarts:  1,
+		Repairs:   1,
 		ExtraArgs: "-x",
 	}
 	if got := s.m.Info(); got != want {

@@ -96,7 +96,7 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 	t.replicaRestarts = s.countReplicaRestarts()
 	t.predecessors = map[process.Namespec]process.Predecessor{}
 	for _, m := range s.current.Load().all() {
-		t.notePredecessor(m, m.Info())
+		t.notePredecessor(m, s.readState(m))
 	}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	return t

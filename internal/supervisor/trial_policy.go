@@ -22,10 +22,13 @@ type processState struct {
 	spawns  uint64 // spawns counts the attempts to spawn a child.
 	stopped bool   // stopped is true if the last request for the process was a stop.
 	failed  bool   // failed is true if the process is down, but was neither stopped nor meant to exit.
+
+	recycledVersion int // recycledVersion is as in proc.
 }
 
 func (s *Supervisor) readState(m *proc) processState {
 	state := processState{exists: true, spawns: m.Counts().Starts, info: m.Info()}
+	state.recycledVersion = int(m.recycledVersion.Load())
 	info := &state.info
 	state.stopped = s.isStoppedOnRequest(m, info)
 	state.failed = !state.stopped && (hasFailed(info) ||
@@ -118,14 +121,17 @@ func (t *Trial) mayExit(m *proc, ran bool) bool {
 
 // notePredecessor records whether the old version of m's program has recycled. old describes one of its processes. The
 // record also applies to spares and added replicas, which replace no process.
-func (t *Trial) notePredecessor(m *proc, old process.Info) {
-	awaitsRestart := old.State == process.Exited && old.Expected && old.WillRestart(m.spec)
-	if old.Restarts == old.Repairs && !awaitsRestart {
+func (t *Trial) notePredecessor(m *proc, old processState) {
+	info := &old.info
+	awaitsRestart := info.State == process.Exited && info.Expected && info.WillRestart(m.spec)
+	hasRecycledEarlier := info.Version != 0 && info.Version == old.recycledVersion
+	if info.Restarts == info.Repairs && !awaitsRestart && !hasRecycledEarlier {
 		return
 	}
-	lifetime := time.Since(old.Start)
-	if old.Stop.After(old.Start) {
-		lifetime = old.Stop.Sub(old.Start)
+	m.recycledVersion.Store(int64(info.Version))
+	lifetime := time.Since(info.Start)
+	if info.Stop.After(info.Start) {
+		lifetime = info.Stop.Sub(info.Start)
 	}
 	t.predecessors[m.programName()] = process.Predecessor{HasRecycled: true, Lifetime: lifetime}
 }

@@ -75,7 +75,7 @@ func (t *Trial) restartProcess(m *proc, before processState, required bool) bool
 		return false
 	}
 
-	t.notePredecessor(m, now.info)
+	t.notePredecessor(m, now)
 	t.s.releaseLeftovers(t.cfg.DaemonCtx, []*proc{m})
 	managedByMaster := t.cfg.Managed(m.namespec()) && !m.isReplica()
 	watch, err := t.startAnew(m, func(info process.Info) bool { return info.State.IsRunning() || !managedByMaster })

@@ -329,7 +329,8 @@ func (r *replacement) startSuccessor(m *proc, predecessor processState) *watcher
 	if args := predecessor.info.ExtraArgs; args != "" && predecessor.isUp() {
 		_ = m.SetExtraArgs(r.cfg.DaemonCtx, args) // The start below reports the same error.
 	}
-	r.notePredecessor(m, predecessor.info)
+	m.recycledVersion.Store(int64(predecessor.recycledVersion))
+	r.notePredecessor(m, predecessor)
 	watch, err := r.startAnew(m, isDown)
 	if err != nil {
 		r.fail(err)
