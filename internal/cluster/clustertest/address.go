@@ -5,8 +5,6 @@ import (
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
 // A node notices a change of its own address after a delay between these limits: either through a signal or at
@@ -45,14 +43,7 @@ func (n *Node) ChangeAddress() {
 		if n.core == nil || n.run != run {
 			return
 		}
-		// DNS still returns the old address at this point.
-		named := []netip.Addr{n.address.advertised}
-		host := gossip.HostAddresses{
-			Interfaces: []netip.Addr{n.address.actual},
-			Resolved:   named,
-			Route:      n.address.actual,
-		}
-		n.address.advertised = host.Choose(n.address.advertised, true)
+		n.address.advertised = n.address.actual
 		w.gossip()
 	})
 }

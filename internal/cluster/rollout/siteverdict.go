@@ -55,18 +55,18 @@ type SiteEvidence struct {
 	HasProblem bool
 }
 
-// Judge decides the site check. One response that serves passes. The only excuse is for a page that was already bad, and
-// that is in maintenance mode or belongs to an API without a front page. A known failure is never excused, so that
-// repeating a failed command fails again.
+// Judge decides the site check. One response that serves passes. The only excuse is for a page that did not serve before
+// either, and that is in maintenance mode or belongs to an API without a front page. A new program can be such an API, but
+// cannot have been in maintenance mode. A known failure is never excused, so that repeating a failed command fails again.
 func (e SiteEvidence) Judge() SiteVerdict {
-	wasBad := e.Before != nil && !e.Before.Serves()
-	isInMaintenance := !slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
+	hasServed := e.Before != nil && e.Before.Serves()
+	isInMaintenance := e.Before != nil && !slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
 	switch {
 	case len(e.Final) == 0:
 		return SiteSkipped
 	case slices.ContainsFunc(e.Final, PageResponse.Serves):
 		return SitePasses
-	case wasBad && !e.HasProblem && (isInMaintenance || e.PassesReadyCheck):
+	case !hasServed && !e.HasProblem && (isInMaintenance || e.PassesReadyCheck):
 		return SiteWarns
 	}
 	return SiteFails

@@ -116,11 +116,14 @@ func (f siteFinding) String() string { return fmt.Sprintf("%s gives %s", f.url, 
 
 func (f siteFinding) describeExcuse(program process.Namespec) string {
 	condition := "unless the program has no front page"
-	if f.worst().Status == 503 {
-		condition = "unless the site is in maintenance mode"
+	finding := f.String()
+	if f.Before != nil {
+		finding += fmt.Sprintf(", and gave %s before the command", f.Before)
+		if f.worst().Status == 503 {
+			condition = "unless the site is in maintenance mode"
+		}
 	}
-	return fmt.Sprintf("%s: %s, and gave %s before the command; %s, %s",
-		program, f, f.Before, condition, rollout.AdviseOnPage(program, f.worst()))
+	return fmt.Sprintf("%s: %s; %s, %s", program, finding, condition, rollout.AdviseOnPage(program, f.worst()))
 }
 
 // poll asks the replicas of a program until one serves. Like the gate, it waits only briefly while bad responses cannot

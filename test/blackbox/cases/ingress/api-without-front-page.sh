@@ -1,5 +1,5 @@
 #!/bin/bash
-# An API gives 500 for its front page, and passes an HTTP ready_check. Its deploy only warns, because the page was bad before.
+# An API gives 500 for its front page, and passes an HTTP ready_check. Its first deploy and the next one only warn.
 # needs: root curl ip ss unshare
 # weight: 2
 . "$(dirname "$0")/../lib.bash"
@@ -8,7 +8,7 @@ nodes=1
 version api sick 'ready_check=http://127.0.0.1:%(port)d/health'
 gates
 form
-must 0 ship 1 api --soak 0
+ends_with 0 'warning: .*unless the program has no front page' ship 1 api
 ends_with 0 'warning: .*unless the program has no front page' ship 1 api
 must 0 sv 1 apps shop
 right "the API keeps its status 0"
