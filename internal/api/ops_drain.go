@@ -151,8 +151,8 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 	return changes, ctx.Err()
 }
 
-// isStepOfPeer reports whether a call of ops.drain comes from beginDrain on another node. Only that node knows which
-// other nodes the user drains, and whether it removes them.
+// isStepOfPeer reports whether a call of ops.drain comes from beginDrain on another node. Only the calling node knows
+// which other nodes the user is draining, and whether the user is removing them.
 func (o *operations) isStepOfPeer(ctx context.Context, selection string, wait bool) bool {
 	return gossip.PeerOf(ctx) != "" && !wait && selection == pattern.Quote(o.cluster.View().Self.Identifier)
 }

@@ -50,7 +50,7 @@ type Rollouts interface {
 	HandOverVersions(context.Context) error
 	// WarnAboutPage requests the front page of a RUNNING replica, and returns a warning if the page is bad, or else "".
 	WarnAboutPage(context.Context, cluster.ReplicaView) string
-	// AskPagesBefore makes the one request for each front page that precedes a restart.
+	// AskPagesBefore requests the front page of each program once, before a restart begins.
 	AskPagesBefore(ctx context.Context, programs []process.Namespec) rollout.PagesBefore
 	// CheckSite runs the last step of a restart for one program, and raises or ends the problem of its front page. It
 	// returns an error only if ctx ends first.

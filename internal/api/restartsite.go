@@ -42,8 +42,9 @@ func (o *operations) beginSiteCheck(ctx context.Context, v *cluster.View, r clus
 	return c
 }
 
-// conclude checks each program of which the restart has left a replica RUNNING, and adds the findings to results. It
-// does so after a halted restart too, because the problem that it raises keeps a repetition from being excused.
+// conclude checks each program that has a RUNNING replica after the restart, and adds the findings to results. It also
+// runs after a halted restart. The check then records the bad page, so that a repeated restart fails too instead of
+// only warning.
 func (c restartSiteCheck) conclude(ctx context.Context, outcomes []cluster.ReplicaOutcome, results []ReplicaResult) error {
 	errs := make([]error, len(c.programs))
 	findings := make([]SiteResult, len(c.programs))
@@ -77,7 +78,8 @@ func findLastSuccess(program process.Namespec, outcomes []cluster.ReplicaOutcome
 	return nil
 }
 
-// addSiteResult reports a failure with the same fault as a failure at the gate, which clients of all releases know.
+// addSiteResult adds the result of the site check to r. A failure uses the same fault code as a failure at the gate,
+// because clients of all releases know that code.
 func (r *ReplicaResult) addSiteResult(site SiteResult) {
 	r.Warning = cmp.Or(site.Warning, r.Warning)
 	if site.Failure != "" {

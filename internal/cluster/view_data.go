@@ -14,7 +14,8 @@ func (v *View) DataPlacement(app string) sticky.Placement { return v.data[app].p
 // DataMarks returns the marks of the reachable nodes for an app, by nick. The caller must not modify the map.
 func (v *View) DataMarks(app string) map[string]sticky.Mark { return v.data[app].marks }
 
-// DataCause returns the written files that make an app sticky. The result is not known if the app has another reason.
+// DataCause returns the written files that make an app sticky. If the app is sticky for another reason, the result's
+// IsKnown method returns false.
 func (v *View) DataCause(app string) sticky.Cause {
 	return sticky.FindCause(v.DataPlacement(app).Claim, v.DataMarks(app))
 }

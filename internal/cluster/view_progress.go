@@ -75,8 +75,8 @@ func (p *ProcessView) isChangingState() bool {
 // that also holds after its node has forgotten the run.
 func (p *ProcessView) hasSucceeded() bool { return p.isDone || p.State == process.Exited && p.Expected }
 
-// HasFinished reports whether the process is down because it has succeeded. A later start or a user's stop ends that,
-// and so does a start that the cluster has given up.
+// HasFinished reports whether the process is down because it has succeeded. It returns false after a later start, after
+// a stop by a user, and after a start that the cluster has given up.
 func (p *ProcessView) HasFinished() bool {
 	isDownWithoutFailure := p.Shown == process.Stopped || p.Shown == process.Exited && p.Expected
 	return p.hasSucceeded() && isDownWithoutFailure && !p.StoppedByUser

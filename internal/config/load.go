@@ -43,7 +43,7 @@ func LoadUnchecked(path string, flags Flags) (*Config, error) {
 	return load(path, flags, ini.Loader{}, tolerateAll)
 }
 
-// A tolerance says which errors in the sections do not fail a load.
+// A tolerance selects which errors in the sections a load ignores.
 type tolerance int
 
 const (

@@ -95,7 +95,8 @@ type Supvisors struct {
 const defaultLease = 15 * time.Second
 
 // RaiseLeaseAdvice is the advice for a lease that is too short. It names a value, because setting the option also
-// reserves more time for the stop (see StopTimeWithoutLease), so that values below 24 tolerate less than the default.
+// reserves more time for the stop (see StopTimeWithoutLease). A value below 24 therefore tolerates shorter outages than
+// the default does.
 const RaiseLeaseAdvice = "raise ownership_lease to 30 or more"
 
 // LeaseDuration returns ownership_lease or its default.

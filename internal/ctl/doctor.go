@@ -62,7 +62,8 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// printStickyNotes names the files that have made apps sticky. That is no problem, because an app may need its files.
+// printStickyNotes names the files that have made apps sticky. It prints notes rather than problems, because an app may
+// need its files.
 func (c *control) printStickyNotes(ctx context.Context) {
 	for _, app := range c.fetchAppsForNotes(ctx, nil) {
 		if app.StickyNote != "" {

@@ -22,7 +22,7 @@ type Exit struct {
 	Lifetime  time.Duration
 }
 
-// Excuses reports whether a new child has only done what its predecessor did.
+// Excuses reports whether the exit of a new child is recycling like that of its predecessor, and so is not a failure.
 func (p Predecessor) Excuses(e Exit) bool {
 	return p.HasRecycled && e.IsExpected && e.WillRestart && !e.HasDomain && e.Lifetime >= p.Lifetime/2
 }

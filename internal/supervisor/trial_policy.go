@@ -136,8 +136,9 @@ func (t *Trial) notePredecessor(m *proc, old processState) {
 	t.predecessors[m.programName()] = process.Predecessor{HasRecycled: true, Lifetime: lifetime}
 }
 
-// predecessorOf returns the standard for the exits of m. A lenient trial restores a version that has run before, and
-// the version that it replaces says nothing about how that one exits.
+// predecessorOf returns the Predecessor against which the exits of m are judged. A lenient trial restores a version
+// that has run before. The version that it replaces says nothing about how the restored version exits, so a lenient
+// trial assumes that the program recycles.
 func (t *Trial) predecessorOf(m *proc) process.Predecessor {
 	if t.cfg.Lenient {
 		return process.Predecessor{HasRecycled: true}

@@ -210,7 +210,8 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	return false
 }
 
-// isRecycling reports whether the last exit is one that the predecessor excuses. No exit replaces a health check.
+// isRecycling reports whether the last exit is by design, like the predecessor's. If the process has a health check, it
+// must have passed that check first.
 func (w *watcher) isRecycling() bool {
 	info, spec := &w.last.info, w.last.process.spec
 	isChecked := w.wasHealthy || spec.HealthCheck().Kind == process.NoCheck

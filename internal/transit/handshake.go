@@ -9,8 +9,9 @@ import (
 	"sync/atomic"
 )
 
-// ErrHandshakeStalled means that a request has timed out between the TCP handshake and the end of the TLS handshake.
-// The first has only small packets, and the second has the first packets of full size.
+// ErrHandshakeStalled means that a request has timed out after the TCP handshake, but before the end of the TLS
+// handshake. This suggests an MTU problem: the TCP handshake uses only small packets, and the TLS handshake sends the
+// first packets of full size.
 var ErrHandshakeStalled = errors.New("it accepts TCP connections, but does not respond to the TLS handshake")
 
 // StalledHandshakeAdvice is the advice for [ErrHandshakeStalled]. The kernel also accepts connections for a daemon

@@ -29,7 +29,8 @@ contents:
   - {src: supvisors, dst: /usr/bin/supvisorsflask, type: symlink}
   - {src: supvisors, dst: /usr/bin/echo_supervisord_conf, type: symlink}
 
-  # rpm never writes a ghost file, and leaves it in place when it erases a former owner: Supervisor's package, or ours up to 0.5.
+  # rpm never writes a ghost file, and leaves it in place when it erases a former owner: Supervisor's package, or ours
+  # up to 0.5.
   - {dst: /etc/supervisord.conf, type: ghost}
   - {dst: /etc/supervisor/supervisord.conf, type: ghost}
   - {dst: /etc/logrotate.d/supervisor, type: ghost}

@@ -98,8 +98,8 @@ func (all Locations) ExpandApplications(words []string) []string {
 	return expanded
 }
 
-// expandApplicationsIf is like ExpandApplications for the applications that pass a filter. It also returns those of
-// them that the words name outside an exclusion.
+// expandApplicationsIf is like ExpandApplications, but expands only the applications for which keep returns true. It
+// also returns the names of those applications, unless they appear only in an exclusion.
 func (all Locations) expandApplicationsIf(words []string, keep func(string) bool) (expanded, named []string) {
 	expanded = slices.Clone(words)
 	for i, word := range words {

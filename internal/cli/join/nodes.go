@@ -31,7 +31,7 @@ func (h *host) checkRename() error {
 		stays := slices.ContainsFunc(options, func(other doctor.NodesOption) bool {
 			return other.Section == o.Section && other.App() == o.App() && other.Nodes.Has(after...)
 		})
-		// An option such as nodes=!host1 was written for the new name, so the section is meant to go.
+		// An option such as nodes=!host1 already uses the node's new name, so the user intends to exclude the section.
 		isExcluded := !o.Nodes.Has(slices.Concat(before, after)...)
 		if o.Nodes.Has(before...) && !stays && !isExcluded {
 			lost = append(lost, "    "+o.String())

@@ -21,7 +21,7 @@ func Decide(c *Cluster) (verdicts []Verdict) {
 
 // FindObstacles returns, for each process, the nodes on which a user cannot start that single process at once: a step
 // would have to run or finish first, or the start would be refused. It examines the nodes whose IDs nodesOf returns.
-// It decides nothing while all tied steps have succeeded on their nodes.
+// It returns nil at once if all tied steps have succeeded on their nodes.
 func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Namespec][]Obstacle {
 	if !c.lacksTiedStep() {
 		return nil

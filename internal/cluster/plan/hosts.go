@@ -9,8 +9,8 @@ import "slices"
 
 func (a *Application) isTied(step *Process) bool { return step.isPinnedStep() || a.staysTogether() }
 
-// lacksTiedStep reports whether an available node may run a tied step that has not succeeded there. Otherwise
-// findRunner finds no node, so no step is an obstacle.
+// lacksTiedStep reports whether some available node may run a tied step that has not yet succeeded on that node. If it
+// returns false, findRunner would find no node, so no step can be an obstacle.
 func (c *Cluster) lacksTiedStep() bool {
 	for i := range c.Applications {
 		app := &c.Applications[i]

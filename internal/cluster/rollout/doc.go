@@ -13,7 +13,7 @@
 //   - checkpoint.go splits the stored state into a checkpoint and the changes since then.
 //   - order.go decides which of two states wins, and displaced.go keeps track of the versions that have lost.
 //   - master.go advances a roll-out on the Master, and decides which failures cause a rollback.
-//   - sitecheck.go leads the last step, and siteverdict.go decides whether a front page passes it.
+//   - sitecheck.go coordinates the site check, and siteverdict.go decides whether a front page passes it.
 //   - rollback.go starts, advances and ends a rollback on the Master.
 //   - node.go selects the tasks of each node, including its local rollback. prune.go requests disk cleanup.
 //   - replicas.go derives the plans for the scheduler of replicas from a Rollout.

@@ -125,7 +125,7 @@ func (c PageComparison) IsInMaintenance() bool {
 }
 
 // Judge returns a *PageError if the new version fails where the old one works, so that a rollback would help. If both
-// fail, the site check has the last word.
+// versions fail, Judge returns nil, and the site check decides the result later.
 func (c PageComparison) Judge() error {
 	isComparable := c.Old.Last.IsComplete || !c.New.Last.hasGoodStatus()
 	if c.New.Fails() && c.Old.Works() && isComparable {

@@ -121,9 +121,10 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 	return nil
 }
 
-// findSigns returns the signs of a bad version, with the tally that shows them. The node's own requests count alone, so
-// that other nodes do not hide a fault of this host. Failures also count on all nodes together, because each node of a
-// quiet site sees too few of them. A soak in which every request has failed gets a second look, however few they were.
+// findSigns returns the signs of a bad version, with the tally that shows them. It judges this node's requests
+// separately, so that healthy nodes do not hide a fault of this host. It also adds up the failures of all nodes,
+// because on a quiet site each node sees too few. If every request of a soak has failed, even a single one, the soak
+// gets a second look.
 func (w *RequestWatch) findSigns(
 	t RequestTally, isOver, isReview bool,
 ) (evidence RequestTally, found signs, reason string) {

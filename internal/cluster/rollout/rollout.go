@@ -247,7 +247,8 @@ type Request struct {
 	// DataGeneration is the generation of that data if this roll-out makes the app sticky, and otherwise 0.
 	DataGeneration int64 `json:"data_generation,omitempty"`
 	// WaivedGeneration is the generation of the data on a lost node that the version does not need, or 0. The app runs
-	// without that data while the version is on trial. Only the commit ends its stickiness, so a rollback waits again.
+	// without that data while the version is on trial. The app stays sticky until the commit, so after a rollback it
+	// waits for the lost node again.
 	WaivedGeneration int64 `json:"waived_generation,omitempty"`
 	// Sick lists the nodes that are up, but left out. Each is missing from Nodes, or is in Rollout.LeftOut.
 	Sick []string `json:"sick,omitempty"`

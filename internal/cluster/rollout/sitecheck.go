@@ -7,9 +7,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file leads the site check, which follows the after command. The check has neither a Stage nor a Report of its own.
-// An older Master that takes over therefore still sees the end of the after command, and no node repeats that command.
-// Any other new Master repeats the check, which is harmless.
+// This file coordinates the site check, which follows the after command. The check has neither a Stage nor a Report of
+// its own. If a Master with an older release takes over, it therefore still sees that the after command has ended, and
+// no node repeats that command. A new Master with this release repeats the check, which is harmless.
 
 // SiteStep is the progress of the site check. The numeric values are persisted, and older daemons drop them.
 type SiteStep int
@@ -26,7 +26,8 @@ type siteResult struct {
 	Outcome
 }
 
-// SkipsSiteCheck reports whether the request is not for a version of an app, or has --force or --soak 0.
+// SkipsSiteCheck reports whether the request is exempt from the site check. It is exempt if it does not install a
+// version of an app, or if it has --force or --soak 0.
 func (o *Request) SkipsSiteCheck() bool {
 	return o.Subject.Kind() != App || o.IsRemoval() || o.SkipsGate() || o.IsSpareOptional
 }
@@ -50,7 +51,8 @@ func (o *Request) FindPageBefore(program process.Namespec) *PageResponse {
 	return o.PagesBefore.Find(change.Predecessor)
 }
 
-// takePagesBefore completes r from another state of the same roll-out, in case an older daemon has passed r on.
+// takePagesBefore restores r.PagesBefore from o, another copy of the same roll-out. An older daemon drops that field
+// when it forwards a roll-out.
 func (r *Rollout) takePagesBefore(o *Rollout) {
 	if len(r.PagesBefore) == 0 {
 		r.PagesBefore = o.PagesBefore

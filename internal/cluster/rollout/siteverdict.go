@@ -55,9 +55,10 @@ type SiteEvidence struct {
 	HasProblem bool
 }
 
-// Judge decides the site check. One response that serves passes. The only excuse is for a page that did not serve before
-// either, and that is in maintenance mode or belongs to an API without a front page. A new program can be such an API, but
-// cannot have been in maintenance mode. A known failure is never excused, so that repeating a failed command fails again.
+// Judge decides the site check. The page passes if at least one response serves. Otherwise the check fails, with one
+// exception: it only warns if the page did not serve before the command either, and the program is in maintenance mode
+// or is an API without a front page. A new program can be such an API, but cannot have been in maintenance mode. The
+// exception does not apply while an earlier failure is on record, so that repeating a failed command fails again.
 func (e SiteEvidence) Judge() SiteVerdict {
 	hasServed := e.Before != nil && e.Before.Serves()
 	isInMaintenance := e.Before != nil && !slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })

@@ -126,8 +126,8 @@ const (
 	manyFailures signs = 1 << iota
 	stoppedServing
 	newTimeouts
-	// someFailures is enough to begin a second look if no request has succeeded. In that look, it shows only together
-	// with manyFailures, and only after at least minFailures failures.
+	// someFailures starts a second look if no request has succeeded. During the second look, this sign is set only
+	// together with manyFailures, and only after at least minFailures failures.
 	someFailures
 )
 
@@ -163,8 +163,8 @@ func (t RequestTally) findSigns(isOver bool, suspected signs) (found signs, reas
 	return found, reason
 }
 
-// hasManyFailures reports whether enough requests have failed to reject the version. It gives the reason unless String
-// does so.
+// hasManyFailures reports whether enough requests have failed to reject the version. The reason is empty if the tally's
+// String method already explains the failure.
 func (t RequestTally) hasManyFailures(isFinal bool) (hasMany bool, reason string) {
 	switch failed, ended := t.countFailures(t.countsAbandoned(isFinal)); {
 	case exceedsShare(float64(failed), float64(ended), t.OldShare):
@@ -175,8 +175,8 @@ func (t RequestTally) hasManyFailures(isFinal bool) (hasMany bool, reason string
 	return false, ""
 }
 
-// hasOnlyFailures reports whether every request has failed, so that more such requests would reject the version. That
-// is not so if the previous version fails as well.
+// hasOnlyFailures reports whether every request has failed, so that more such requests would reject the version. It
+// returns false if the previous version fails as well.
 func (t RequestTally) hasOnlyFailures() bool {
 	failed, ended := t.countFailures(t.countsAbandoned(true))
 	isOldBetter := t.OldHasSuccesses || exceedsShare(minFailures, minFailures, t.OldShare)

@@ -5,11 +5,12 @@ import "strings"
 // A Cause lists the written files for which sticky=auto has made an app sticky. The data node keeps the list current,
 // and every node stores it, so that a deploy can be judged while the data node is lost.
 type Cause struct {
-	// ClaimID is the ID of the claim that the files have caused. The data node raises Revision with each change.
+	// ClaimID identifies the claim that the files have caused. The data node increments Revision whenever it changes
+	// the Cause.
 	ClaimID  string `json:"claim_id"`
 	Revision int64  `json:"revision"`
-	// Example is the absolute path of one of the files. It is "" if the app has another reason to be sticky by now, or
-	// if the data node cannot list the files.
+	// Example is the absolute path of one of the files. It is "" if the app is now sticky for another reason, or if the
+	// data node cannot list the files.
 	Example string `json:"example,omitempty"`
 	// Names has the result of survey.ListNames, separated by NUL. It is one string so that marks are comparable.
 	Names string `json:"names,omitempty"`
@@ -31,8 +32,8 @@ func (c *Cause) SetNames(names []string) { c.Names = strings.Join(names, nameSep
 // ListNames returns the list in c.Names.
 func (c Cause) ListNames() []string { return strings.Split(c.Names, nameSeparator) }
 
-// Supersedes reports whether a node that has stored other should store c instead. c belongs to the best claim, or is
-// zero.
+// Supersedes reports whether a node that has stored other should store c instead. c must belong to the best claim, or
+// be the zero value.
 func (c Cause) Supersedes(other Cause) bool {
 	return c.Revision > 0 && (c.ClaimID != other.ClaimID || c.Revision > other.Revision)
 }

@@ -46,7 +46,7 @@ type Mark struct {
 	Staged Claim `json:"staged,omitzero"`
 	// IsHeld is true while the node keeps the app stopped to send its data. A restart of the daemon clears it.
 	IsHeld bool `json:"held,omitempty"`
-	// Cause is the latest one that the node has found or received. It may belong to an outdated claim.
+	// Cause is the latest cause that the node has found or received. It may belong to an outdated claim.
 	Cause Cause `json:"cause,omitzero"`
 }
 

@@ -26,7 +26,8 @@ type program struct {
 	failures  failureDetector
 	versions  []*version
 	proof     startProof
-	// newest is the highest version among the last replicas that served. rolledBack is when it last fell, or zero.
+	// newest is the highest version among the replicas that served most recently. rolledBack is the time at which
+	// newest last decreased and the failures were reset, or zero.
 	newest     int
 	rolledBack time.Time
 }
@@ -48,7 +49,7 @@ type version struct {
 	goodLocal, goodEntered GoodSpell
 	// streak covers the requests that entered at this node while no other version served.
 	streak failureStreak
-	// failingSince is the failureDetector.since of the last time at which no other version served.
+	// failingSince is a copy of the program's failureDetector.since, taken when this version last served alone.
 	failingSince time.Time
 }
 
@@ -91,8 +92,8 @@ func (p *program) setReplicas(running []route.Replica) {
 	}
 }
 
-// setNewest forgets the failures of a version that a rollback has withdrawn. They stay if the restored version already
-// had them when it was replaced.
+// setNewest records the highest version that serves. After a rollback, it resets the program's failures, unless they
+// began before the restored version was replaced.
 func (p *program) setNewest(number int) {
 	isRollback := number < p.newest
 	p.newest = number

@@ -57,14 +57,15 @@ func (m *Membership) Tick() {
 	}
 }
 
-// isReached reports whether a peer is connected to this node. Streams to a former address may linger, and do not count
-// unless the present address has been reached too.
+// isReached reports whether a peer is connected to this node. Streams to a former address may stay open, so streams
+// count only after a peer has connected to the current address.
 func (m *Membership) isReached() bool {
 	return m.logServer.wasFollowed.Load() && len(m.logServer.followers()) > 0
 }
 
-// peerAddrs returns the IP addresses of the peers whose routes suggest an address for this node. The addresses that peers
-// advertise are guesses too, so if any peer responds, only the addresses at which peers respond count.
+// peerAddrs returns the IP addresses of the peers. The routes to them suggest an address for this node. A peer's
+// advertised address may be a wrong guess too, so if any peer responds, peerAddrs returns only the addresses at which
+// peers respond.
 func (m *Membership) peerAddrs() []netip.Addr {
 	addrs, responsive := m.rejoiner.knownAddrs()
 	for _, member := range m.Members() {

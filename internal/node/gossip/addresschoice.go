@@ -33,10 +33,11 @@ type advertisement struct {
 	isDirect bool
 }
 
-// choose returns the address for a node that no peer reaches. It prefers the addresses of the host's name to those on
-// the routes to the peers, and an address that is both to all others. Any other address of the host may belong to a
-// local bridge, such as Docker's, and is only the last resort of a node that starts or has no peers: first the address
-// on the default route, then any. If the host has no usable address, choose returns the current one.
+// choose returns the address for a node that no peer reaches. The best address is one that the host's name resolves to
+// and that is also on a route to the peers. Next come the other addresses of the name, and then the other addresses on
+// those routes. Any remaining address may belong to a local bridge, such as Docker's. Only a node that is starting or
+// has no peers falls back to such an address, and it prefers the one on the default route. If the host has no usable
+// address, choose returns the current address.
 func (h HostAddresses) choose(current advertisement) netip.Addr {
 	routes := usableAddrs(h.Routes)
 	if current.addr.IsValid() {

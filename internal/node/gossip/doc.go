@@ -58,8 +58,8 @@
 //   - name.go handles duplicate node names.
 //   - log.go, snapshot.go, line.go and serve.go publish this node's log, and translate.go adapts it to older peers.
 //   - joincheck.go, rejoin.go and multicast.go find and join peers.
-//   - addresschoice.go decides which address this node advertises. address.go applies that rule at the start, and
-//     addresschange.go later, to the facts that hostaddresses.go gathers.
+//   - addresschoice.go decides which address this node advertises. address.go applies that rule at startup, and
+//     addresschange.go applies it while the node runs. hostaddresses.go looks up the host's addresses and routes.
 //   - transport.go and packet.go carry memberlist's traffic over TCP.
 //   - sign.go, verify.go, secrets.go and revoked.go authenticate peers. seal.go encrypts values in the log.
 //   - link.go and patch.go implement a compact one-way message channel.

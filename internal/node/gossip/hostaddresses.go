@@ -49,8 +49,8 @@ func lookupHostAddresses(ctx context.Context, name string, peers []netip.Addr) (
 	}
 	h.DefaultRoute, _ = routeSource(farAddr)
 	for _, peer := range peers {
-		// The route to an address of this host says nothing. A peer may have advertised its Docker bridge, which has
-		// the same address on every host.
+		// Skip this host's own addresses, because the route to them does not lead to a peer. A peer may have advertised
+		// its Docker bridge, which has the same address on every host.
 		if peer.IsLoopback() || slices.Contains(h.Interfaces, peer) {
 			continue
 		}

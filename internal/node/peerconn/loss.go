@@ -10,11 +10,12 @@ import (
 // ErrPeerLost is the error of a request that [Pool.CancelRequests] has ended, and of the body of its response.
 var ErrPeerLost = errors.New("the node was lost during the request, so the result is unknown")
 
-// An openRequest is a request from its start until its failure, or until the body of its response is closed.
+// An openRequest tracks a request until the request fails or the body of its response is closed.
 type openRequest struct {
 	pool *Pool
 	peer string
-	// loss ends when the peer is lost. It is independent of the request's context, which an upgraded connection outlives.
+	// loss is cancelled when the peer is lost. It is separate from the request's context, because an upgraded
+	// connection outlives that context.
 	loss       context.Context
 	reportLoss context.CancelFunc
 	cancel     context.CancelCauseFunc

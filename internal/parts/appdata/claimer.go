@@ -123,7 +123,7 @@ func (c *claimer) claimIfNeeded(ctx context.Context, app config.App) error {
 	return c.claimWithCause(ctx, app, "it has written "+survey.Describe(files[:1]), &cause)
 }
 
-// describeCause returns a cause without a claim. files must not be empty.
+// describeCause returns a cause for the files, without a ClaimID. files must not be empty.
 func (c *claimer) describeCause(app config.App, files []survey.Finding) sticky.Cause {
 	declaresData := len(app.StateDirectories) > 0 || len(c.rollouts.ListLastingShared(app)) > 0
 	cause := sticky.Cause{
@@ -134,7 +134,8 @@ func (c *claimer) describeCause(app config.App, files []survey.Finding) sticky.C
 	return cause
 }
 
-// reviseCause publishes the files that keep the app sticky by now. Releases up to 0.5 have published none.
+// reviseCause publishes the current list of the files that keep the app sticky. Releases up to 0.5 did not publish such
+// a list.
 func (c *claimer) reviseCause(ctx context.Context, app config.App) error {
 	var cause sticky.Cause
 	if app.Sticky == config.StickyAuto && app.WrittenFiles == config.RefuseWritten {

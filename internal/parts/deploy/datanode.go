@@ -61,8 +61,9 @@ func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataP
 	return found
 }
 
-// declaresStateless reports whether the version next gives up all that keeps an app on its data node. The option
-// disposable can give up any file or shared path, and sticky=false gives up the plain files in HOME.
+// declaresStateless reports whether the new version, next, declares that it needs none of the files that keep the app
+// on its data node. The option disposable can declare that for any file or shared path, and sticky=false declares it
+// for the plain files in HOME.
 func declaresStateless(used, next config.App, cause sticky.Cause) bool {
 	used.Disposable = next.Disposable
 	switch {
@@ -155,8 +156,8 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 	return t.checkDataNode(v, p)
 }
 
-// mayWaiveData reports whether the version may run without the files on the app's lost data node. A rollback may not,
-// because its user has asked for the earlier code, and may not remember that version's file.
+// mayWaiveData reports whether the version may run without the files on the app's lost data node. It returns false for
+// a rollback: the user has asked only for the earlier code, and may not remember what that version's app file declares.
 func (t *draftOrder) mayWaiveData(c clusterStatus, eligible []string) bool {
 	for _, s := range c.nodes {
 		if s.Protocol < cluster.WaivedDataProtocol {

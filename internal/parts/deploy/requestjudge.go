@@ -56,8 +56,8 @@ type peerMeter struct {
 	latest map[string]route.ReplicaCounts
 }
 
-// update takes the readings of the nodes that have responded. It omits what a node has counted while it did not respond,
-// because failures from before a second look must not count in that look.
+// update adds the readings of the nodes that have responded. It skips the requests that a node counted while it was
+// unreachable, because failures from before a second look must not count in that look.
 func (m *peerMeter) update(readings map[string]route.ReplicaCounts) {
 	m.sum.Open = 0
 	for node, reading := range readings {

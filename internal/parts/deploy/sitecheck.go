@@ -16,8 +16,8 @@ import (
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
-// siteCheck is the last step of a deploy, a rollback and a restart; rollout.SiteEvidence has its rule. It works on any
-// node, and ignores programs without a front page.
+// siteCheck is the last step of a deploy, a rollback and a restart. rollout.SiteEvidence.Judge decides its result. The
+// check can run on any node, and ignores programs without a front page.
 type siteCheck struct {
 	deps  *Deps
 	pages *oldPages
@@ -26,10 +26,10 @@ type siteCheck struct {
 func (d *driver) newSiteCheck() siteCheck { return siteCheck{deps: d.deps, pages: &d.oldPages} }
 
 // siteResult has one line for each program that has not passed the site check. The lines say what is wrong, and the
-// caller adds how to go forward or back.
+// caller adds the advice on how to fix it or roll back.
 type siteResult struct{ failures, warnings []string }
 
-// askBefore makes the one request for each program before a command changes anything.
+// askBefore requests the front page of each program once, before a command changes anything.
 func (s siteCheck) askBefore(ctx context.Context, programs []process.Namespec) (pages rollout.PagesBefore) {
 	responses := make([]*rollout.PageResponse, len(programs))
 	var all sync.WaitGroup
@@ -47,8 +47,8 @@ func (s siteCheck) askBefore(ctx context.Context, programs []process.Namespec) (
 	return pages
 }
 
-// conclude runs the last step for all programs at once. It raises the problem of each page that fails, and ends the
-// problem of each page that serves. It returns an error only if ctx ends first.
+// conclude checks all programs concurrently. It stores a BadPage record for each page that fails, and removes the
+// record of each page that serves. It returns an error only if ctx ends first.
 func (s siteCheck) conclude(
 	ctx context.Context, programs []process.Namespec, before rollout.PagesBefore,
 ) (result siteResult, err error) {
@@ -87,7 +87,8 @@ func (s siteCheck) conclude(
 	return result, nil
 }
 
-// store changes the records of the problems. A node that cannot write them retries by itself, so the wait is short.
+// store writes or removes BadPage records. It waits only briefly, because a node that cannot write them retries by
+// itself.
 func (s siteCheck) store(ctx context.Context, change cluster.ChangeSettings) {
 	if len(change.Records) == 0 {
 		return
@@ -106,7 +107,8 @@ type siteFinding struct {
 	url string
 }
 
-// worst returns the response that best explains a page that does not serve. Status 503 says the least.
+// worst returns the response that best explains why a page does not serve. It prefers any other response to status 503,
+// which says the least about the cause.
 func (f siteFinding) worst() rollout.PageResponse {
 	return f.Final[max(slices.IndexFunc(f.Final, func(r rollout.PageResponse) bool { return r.Status != 503 }), 0)]
 }
@@ -126,8 +128,8 @@ func (f siteFinding) describeExcuse(program process.Namespec) string {
 	return fmt.Sprintf("%s: %s; %s, %s", program, finding, condition, rollout.AdviseOnPage(program, f.worst()))
 }
 
-// poll asks the replicas of a program until one serves. Like the gate, it waits only briefly while bad responses cannot
-// fail the command.
+// poll asks the replicas of a program until one serves. Like the gate, it gives up after a short wait if the responses
+// so far would not fail the command.
 func (s siteCheck) poll(ctx context.Context, program process.Namespec, before *rollout.PageResponse) (f siteFinding) {
 	f.Before = before
 	wait := rollout.ShortPageWait

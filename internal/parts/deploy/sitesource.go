@@ -13,7 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/transit"
 )
 
-// siteReply is what the node of a replica tells the site check, whose own node may lack the app's configuration.
+// siteReply is the response of a replica's node to the site check. It includes facts from the app's configuration,
+// which the node that runs the check may lack.
 type siteReply struct {
 	Page rollout.PageResponse `json:"page"`
 	// PassesReadyCheck is true if the page does not serve, but the replica passes an HTTP ready_check.
@@ -64,8 +65,9 @@ func (s siteCheck) askLocal(ctx context.Context, q pageQuery) *siteReply {
 	return reply
 }
 
-// askOlderNode asks a release up to 0.5, which sends only the page. The rest comes from this node's configuration, and
-// from the fact that a RUNNING replica has passed its ready_check. Without that configuration, the program may have one.
+// askOlderNode asks a node with release 0.5 or earlier, which returns only the page. The other fields come from this
+// node's configuration. If the program has an HTTP ready_check, a RUNNING replica must have passed it. If this node
+// lacks the configuration, askOlderNode assumes that the program has such a check.
 func (s siteCheck) askOlderNode(ctx context.Context, r cluster.ReplicaView) *siteReply {
 	page := s.pages.askNode(ctx, r.Nick, frontPageQuery(r))
 	if page == nil {

@@ -65,8 +65,8 @@ func (s siteCheck) followBadPages(ctx context.Context) {
 	}
 }
 
-// listFollowedPages returns the BadPage records that this node has to follow. The Master follows all, but it may run an
-// older release, so each node also follows those that it has written.
+// listFollowedPages returns the BadPage records whose pages this node must poll. The Master polls all of them. Because
+// the Master may run an older release, each node also polls the pages whose records it has written.
 func listFollowedPages(v *cluster.View) (records []settings.Record) {
 	for _, p := range v.Programs {
 		record, stands := v.FindBadPage(p)
@@ -80,7 +80,7 @@ func listFollowedPages(v *cluster.View) (records []settings.Record) {
 func (s siteCheck) endProblemIfServing(ctx context.Context, record settings.Record) {
 	_, replicas := s.findReplicas(process.Namespec{Group: record.Application, Process: record.Name})
 	if replies := s.askReplicas(ctx, replicas); len(replies) > 0 && replies[0].Page.Serves() {
-		// With this clock, the removal loses against a site check that has failed meanwhile.
+		// With this timestamp, a record from a site check that has failed in the meantime overrides the removal.
 		removal := settings.Record{Key: record.Key, IsRemoved: true}
 		s.store(ctx, cluster.ChangeSettings{Records: []settings.Record{removal}, Clock: record.Clock + 1})
 	}

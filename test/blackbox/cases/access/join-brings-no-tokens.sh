@@ -1,6 +1,6 @@
 #!/bin/bash
-# A user joins the first node of another cluster, whose daemon stores more tokens before it restarts. The cluster should keep its own
-# tokens and get none of the host's. When that host joins again, it should keep the cluster's tokens.
+# A user joins the first node of another cluster, whose daemon stores more tokens before it restarts. The cluster should
+# keep its own tokens and get none of the host's. When that host joins again, it should keep the cluster's tokens.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../client.bash"
 port=29700

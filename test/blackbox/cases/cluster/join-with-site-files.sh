@@ -1,6 +1,6 @@
 #!/bin/bash
-# Two hosts get the site's rules before they have a port, so their daemons cannot start. "cluster init --restart" and "join --restart"
-# should add what is missing, and finish their work when the user repeats them with the daemon running.
+# Two hosts get the site's rules before they have a port, so their daemons cannot start. "cluster init --restart" and
+# "join --restart" should add what is missing, and finish their work when the user repeats them with the daemon running.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../client.bash"
 port=29700

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A file in HOME makes an app sticky, which apps and doctor say. While its node is lost, only a deploy that declares the app
-# stateless is accepted. If that version fails, the app waits again. The file is still there when the node returns.
+# A file in HOME makes an app sticky, which apps and doctor say. While its node is lost, only a deploy that declares the
+# app stateless is accepted. If that version fails, the app waits again. The file is still there when the node returns.
 # weight: 3
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"

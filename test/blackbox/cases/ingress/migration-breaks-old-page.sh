@@ -1,6 +1,7 @@
 #!/bin/bash
-# A migration breaks the old version, which does not excuse a broken new one. That version stays, and its deploy fails, also
-# when it is repeated. Each failed deploy says how to go forward. A corrected version passes, and ends the problem.
+# A migration breaks the old version, and the new version is broken too. The new version stays in use, and its deploy
+# fails, also when it is repeated. Each failed deploy says how to continue. A corrected version passes, and ends the
+# problem.
 # needs: root curl ip ss unshare
 # weight: 5
 . "$(dirname "$0")/../lib.bash"

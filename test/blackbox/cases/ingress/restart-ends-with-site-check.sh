@@ -1,6 +1,6 @@
 #!/bin/bash
-# An app without a spare gets a wrong password, and the user's correction is wrong too. Each restart ends with 1 while the site
-# gives 500, although the ready_check passes. A page that gave 503 before a restart only warns.
+# An app without a spare gets a wrong password, and the user's correction is wrong too. Each restart ends with 1 while
+# the site gives 500, although the ready_check passes. A page that gave 503 before a restart only warns.
 # needs: root curl ip ss unshare
 # weight: 3
 . "$(dirname "$0")/../lib.bash"

@@ -1,6 +1,7 @@
 #!/bin/bash
-# A deploy behind maintenance mode only warns. But if after ends that mode and the new version gives 500, the deploy fails.
-# Its problem stands on all nodes, outlasts a forced deploy and the Master, and voids the excuse until the page serves.
+# A deploy in maintenance mode only warns. But if the after command ends that mode and the new version gives 500, the
+# deploy fails. All nodes report the problem, even after a forced deploy and the loss of the Master. Until the page
+# serves, maintenance mode does not turn a failure into a warning.
 # needs: root curl ip ss unshare
 # weight: 6
 . "$(dirname "$0")/../lib.bash"
