@@ -5,11 +5,16 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
 // A node notices a change of its own address after a delay between these limits: either through a signal or at
 // its next tick.
 const minNotice, maxNotice = 50 * time.Millisecond, 5 * time.Second
+
+// dockerBridge is an address that every simulated host has, and that no peer can reach.
+var dockerBridge = netip.MustParseAddr("172.17.0.1")
 
 // addresses describes where a simulated host is on the network.
 type addresses struct {
@@ -43,7 +48,15 @@ func (n *Node) ChangeAddress() {
 		if n.core == nil || n.run != run {
 			return
 		}
-		n.address.advertised = n.address.actual
+		// DNS still returns the old address at this point.
+		host := gossip.HostAddresses{
+			Interfaces: []netip.Addr{dockerBridge, n.address.actual},
+			Resolved:   []netip.Addr{n.address.advertised},
+			Routes:     []netip.Addr{n.address.actual},
+			HasPeers:   true,
+		}
+		current := gossip.Advertisement{Addr: n.address.advertised, WasOwned: true, WasReached: true, IsDirect: true}
+		n.address.advertised = host.Choose(current)
 		w.gossip()
 	})
 }

@@ -16,7 +16,12 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node does not announce its new address",
-			File:  "internal/node/gossip/hostaddresses.go", Fix: "if usable(all, now) {", Without: "if true {",
+			File:  "internal/node/gossip/addresschoice.go", Fix: "if isNetworkDown || isOrdinarySplit {",
+			Without: "if isNetworkDown || isOrdinarySplit || true {", Violation: "has Master|views differ",
+		},
+		{
+			Fault: "a node advertises the address of a local bridge",
+			File:  "internal/node/gossip/addresschoice.go", Fix: "named, routes} {", Without: "named} {",
 			Violation: "has Master|views differ",
 		},
 		{

@@ -88,7 +88,7 @@ func resolveAdvertise(name string, bound net.Addr, lookUpHost func() HostAddress
 	h := lookUpHost()
 	var ip netip.Addr
 	if host != "localhost" {
-		ip = h.choose(advertisement{})
+		ip = h.Choose(Advertisement{})
 	}
 	namedLoopback := bestAddr(slices.DeleteFunc(h.Resolved, func(ip netip.Addr) bool { return !ip.IsLoopback() }))
 	return netip.AddrPortFrom(cmp.Or(ip, namedLoopback, netip.AddrFrom4([4]byte{127, 0, 0, 1})), uint16(n)), nil

@@ -27,7 +27,7 @@ type HostWatcher struct {
 	// IsBound is true if the daemon listens on one specific address, so that the node cannot switch to another.
 	IsBound bool
 
-	// isDirect is the value for advertisement.isDirect. It is kept when the node leaves its cluster and joins again.
+	// isDirect is the value for Advertisement.IsDirect. It is kept when the node leaves its cluster and joins again.
 	isDirect atomic.Bool
 }
 
@@ -128,11 +128,11 @@ func (m *Membership) chooseAddress() {
 	if len(h.ownNamedAddrs()) > 0 || m.address.wasOwned && wasReached {
 		watcher.isDirect.Store(true)
 	}
-	to := h.choose(advertisement{
-		addr:       current.Addr(),
-		wasOwned:   m.address.wasOwned,
-		wasReached: wasReached,
-		isDirect:   watcher.isDirect.Load(),
+	to := h.Choose(Advertisement{
+		Addr:       current.Addr(),
+		WasOwned:   m.address.wasOwned,
+		WasReached: wasReached,
+		IsDirect:   watcher.isDirect.Load(),
 	})
 	if to != current.Addr() {
 		m.address.wasOwned = slices.Contains(h.Interfaces, to)

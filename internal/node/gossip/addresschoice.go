@@ -20,54 +20,54 @@ type HostAddresses struct {
 	HasPeers bool
 }
 
-// advertisement describes the address that a node advertises, and what the node has learned about it.
-type advertisement struct {
-	// addr is the zero Addr while the node starts.
-	addr netip.Addr
-	// wasOwned is true if addr belongs to an interface of the host, or did so earlier.
-	wasOwned bool
-	// wasReached is true if a peer has connected to the node since it began to advertise addr.
-	wasReached bool
-	// isDirect is true if the host is known not to be behind a port mapping. If its name resolves to an address that
+// Advertisement describes the address that a node advertises, and what the node has learned about it.
+type Advertisement struct {
+	// Addr is the zero Addr while the node starts.
+	Addr netip.Addr
+	// WasOwned is true if Addr belongs to an interface of the host, or did so earlier.
+	WasOwned bool
+	// WasReached is true if a peer has connected to the node since it began to advertise Addr.
+	WasReached bool
+	// IsDirect is true if the host is known not to be behind a port mapping. If its name resolves to an address that
 	// the host does not have, the DNS record is then outdated.
-	isDirect bool
+	IsDirect bool
 }
 
-// choose returns the address for a node that no peer reaches. The best address is one that the host's name resolves to
+// Choose returns the address for a node that no peer reaches. The best address is one that the host's name resolves to
 // and that is also on a route to the peers. Next come the other addresses of the name, and then the other addresses on
 // those routes. Any remaining address may belong to a local bridge, such as Docker's. Only a node that is starting or
 // has no peers falls back to such an address, and it prefers the one on the default route. If the host has no usable
-// address, choose returns the current address.
-func (h HostAddresses) choose(current advertisement) netip.Addr {
+// address, Choose returns the current address.
+func (h HostAddresses) Choose(current Advertisement) netip.Addr {
 	routes := usableAddrs(h.Routes)
-	if current.addr.IsValid() {
+	if current.Addr.IsValid() {
 		isNetworkDown := h.HasPeers && len(routes) == 0
-		isOrdinarySplit := current.wasReached && slices.Contains(routes, current.addr)
+		isOrdinarySplit := current.WasReached && slices.Contains(routes, current.Addr)
 		if isNetworkDown || isOrdinarySplit {
-			return current.addr
+			return current.Addr
 		}
 	}
 	named := h.namedAddrs(current)
 	for _, candidates := range [][]netip.Addr{intersect(named, routes), named, routes} {
-		if slices.Contains(candidates, current.addr) {
-			return current.addr
+		if slices.Contains(candidates, current.Addr) {
+			return current.Addr
 		}
 		if len(candidates) > 0 {
 			return bestAddr(candidates)
 		}
 	}
-	return cmp.Or(bestAddr(usableAddrs(append([]netip.Addr{h.DefaultRoute}, h.Interfaces...))), current.addr)
+	return cmp.Or(bestAddr(usableAddrs(append([]netip.Addr{h.DefaultRoute}, h.Interfaces...))), current.Addr)
 }
 
 // namedAddrs returns the addresses of the host's name that peers may be able to reach.
-func (h HostAddresses) namedAddrs(current advertisement) []netip.Addr {
-	if own := h.ownNamedAddrs(); len(own) > 0 || current.isDirect {
+func (h HostAddresses) namedAddrs(current Advertisement) []netip.Addr {
+	if own := h.ownNamedAddrs(); len(own) > 0 || current.IsDirect {
 		return own
 	}
 	named := usableAddrs(h.Resolved)
-	if len(named) == 0 && !current.wasOwned {
+	if len(named) == 0 && !current.WasOwned {
 		// Behind a port mapping, a failure of DNS does not make the mapped address wrong.
-		return usableAddrs([]netip.Addr{current.addr})
+		return usableAddrs([]netip.Addr{current.Addr})
 	}
 	return named
 }

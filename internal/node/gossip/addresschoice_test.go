@@ -14,14 +14,14 @@ func parseAddrs(list string) (addrs []netip.Addr) {
 }
 
 func TestChoose(t *testing.T) {
-	proven := func(ip string) advertisement {
-		return advertisement{addr: netip.MustParseAddr(ip), wasOwned: true, wasReached: true, isDirect: true}
+	proven := func(ip string) Advertisement {
+		return Advertisement{Addr: netip.MustParseAddr(ip), WasOwned: true, WasReached: true, IsDirect: true}
 	}
-	guessed := func(ip string) advertisement { return advertisement{addr: netip.MustParseAddr(ip), wasOwned: true} }
-	mapped := func(ip string) advertisement { return advertisement{addr: netip.MustParseAddr(ip), wasReached: true} }
+	guessed := func(ip string) Advertisement { return Advertisement{Addr: netip.MustParseAddr(ip), WasOwned: true} }
+	mapped := func(ip string) Advertisement { return Advertisement{Addr: netip.MustParseAddr(ip), WasReached: true} }
 	for _, c := range []struct {
 		what               string
-		current            advertisement
+		current            Advertisement
 		own, named, routes string
 		defaultRoute       string
 		isAlone            bool
@@ -84,7 +84,7 @@ func TestChoose(t *testing.T) {
 			HasPeers:     !c.isAlone,
 			DefaultRoute: bestAddr(parseAddrs(c.defaultRoute)),
 		}
-		if got := h.choose(c.current); got.String() != c.want {
+		if got := h.Choose(c.current); got.String() != c.want {
 			t.Errorf("%s: got %s, want %s", c.what, got, c.want)
 		}
 	}
