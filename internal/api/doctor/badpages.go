@@ -20,7 +20,7 @@ func badPages(v *cluster.View) (found []Problem) {
 			Name:     p.Name.String(),
 			App:      p.Name.Group,
 			Since:    time.UnixMicro(record.Clock),
-			Problem:  "its front page does not serve: " + record.Value,
+			Problem:  "its front page does not serve: " + record.PageProblem().Finding,
 			Hint: "remove the cause, such as an outage, a secret or maintenance mode, or else deploy a corrected " +
 				"version or roll back; the problem ends when the page serves",
 			Command: "supervisorctl logs " + p.Name.String(),

@@ -87,7 +87,7 @@ func (r *Rollout) successLines() (lines []string) {
 		faults = append(faults, "some processes that should run do not:\n"+strings.Join(processes, "\n"))
 	}
 	if len(r.BadPages) > 0 {
-		faults = append(faults, "the site does not serve:\n"+strings.Join(r.BadPages, "\n")+"\n"+r.adviseOnSite())
+		faults = append(faults, "the site does not serve:\n"+strings.Join(r.BadPages, "\n")+".\n"+r.adviseOnSite())
 	}
 	if len(faults) == 0 {
 		return append(lines, title+" is in use")
@@ -99,7 +99,8 @@ func (r *Rollout) successLines() (lines []string) {
 func (r *Rollout) adviseOnSite() string {
 	advice := "To go forward, deploy a corrected version. If the cause is an outage, a secret or maintenance mode, " +
 		"resolve that instead"
-	if r.From.Number == 0 || r.From.Is(r.To) {
+	// After a rollback, From is the version that the user has just rejected.
+	if r.From.Number == 0 || r.From.Is(r.To) || r.IsRollback {
 		return advice
 	}
 	return fmt.Sprintf("%s. To go back, use supervisorctl rollback %s %d, which undoes no migration",

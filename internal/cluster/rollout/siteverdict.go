@@ -3,6 +3,7 @@ package rollout
 import (
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -51,23 +52,32 @@ type SiteEvidence struct {
 	Final []PageResponse
 	// PassesReadyCheck is true if one of those replicas passes an HTTP ready_check.
 	PassesReadyCheck bool
-	// HasProblem is true while the problem from an earlier site check stands.
-	HasProblem bool
+	// Problem is the open problem from an earlier site check, or nil.
+	Problem *settings.PageProblem
 }
+
+// MayBeAPI reports whether an HTTP ready_check would excuse the page. That is so if no site check has seen the page
+// serve before it failed.
+func (e SiteEvidence) MayBeAPI() bool {
+	return !e.hasServed() && (e.Problem == nil || e.Problem.MayBeAPI)
+}
+
+func (e SiteEvidence) hasServed() bool { return e.Before != nil && e.Before.Serves() }
 
 // Judge decides the site check. The page passes if at least one response serves. Otherwise the check fails, with one
 // exception: it only warns if the page did not serve before the command either, and the program is in maintenance mode
 // or is an API without a front page. A new program can be such an API, but cannot have been in maintenance mode. The
-// exception does not apply while an earlier failure is on record, so that repeating a failed command fails again.
+// exception does not apply while an earlier failure is on record, so that repeating a failed command fails again. Only an
+// API that has failed for lack of a ready_check may add one, because nothing else could end its problem.
 func (e SiteEvidence) Judge() SiteVerdict {
-	hasServed := e.Before != nil && e.Before.Serves()
-	isInMaintenance := e.Before != nil && !slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
+	hasOtherStatus := slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
+	isInMaintenance := e.Before != nil && !e.hasServed() && !hasOtherStatus
 	switch {
 	case len(e.Final) == 0:
 		return SiteSkipped
 	case slices.ContainsFunc(e.Final, PageResponse.Serves):
 		return SitePasses
-	case !hasServed && !e.HasProblem && (isInMaintenance || e.PassesReadyCheck):
+	case isInMaintenance && e.Problem == nil, e.PassesReadyCheck && e.MayBeAPI():
 		return SiteWarns
 	}
 	return SiteFails

@@ -1,6 +1,10 @@
 package rollout
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+)
 
 func TestSiteVerdict(t *testing.T) {
 	const notAsked, noResponse = -1, 0
@@ -8,6 +12,7 @@ func TestSiteVerdict(t *testing.T) {
 		before              int
 		final               []int
 		isReady, hasProblem bool
+		lackedCheck         bool
 		want                SiteVerdict
 	}{
 		"no replica":                     {before: 200, hasProblem: true, want: SiteSkipped},
@@ -27,8 +32,14 @@ func TestSiteVerdict(t *testing.T) {
 		"API that hangs":                 {before: noResponse, final: []int{noResponse}, isReady: true, want: SiteWarns},
 		"repeated with 503":              {before: 503, final: []int{503}, hasProblem: true, want: SiteFails},
 		"repeated with ready_check":      {before: 500, final: []int{500}, isReady: true, hasProblem: true, want: SiteFails},
+		"API that has added its ready_check": {
+			before: 500, final: []int{500}, isReady: true, hasProblem: true, lackedCheck: true, want: SiteWarns,
+		},
 	} {
-		e := SiteEvidence{PassesReadyCheck: c.isReady, HasProblem: c.hasProblem}
+		e := SiteEvidence{PassesReadyCheck: c.isReady}
+		if c.hasProblem {
+			e.Problem = &settings.PageProblem{MayBeAPI: c.lackedCheck}
+		}
 		if c.before != notAsked {
 			e.Before = &PageResponse{Status: c.before}
 		}

@@ -32,7 +32,7 @@ const (
 	// HaltedRestart holds the Halt of the program Key.Name. Releases up to 0.4 ignore it.
 	HaltedRestart Kind = "halted_restart"
 	// BadPage says that the front page of the program Key.Name has failed the site check of a command, and has not served
-	// since. The value describes the response for users. Releases up to 0.5 ignore it.
+	// since. The value is a PageProblem. Releases up to 0.5 ignore it.
 	BadPage Kind = "bad_page"
 	// Port is the first port that the Master has chosen for the program Key.Name, which has port=auto.
 	Port Kind = "port"

@@ -64,23 +64,23 @@ func (s siteCheck) conclude(
 	var change cluster.ChangeSettings
 	for i, f := range findings {
 		program := programs[i]
-		key := settings.BadPageKey(program.Group, program.Process)
-		switch f.Judge() {
+		verdict := f.Judge()
+		if f.Problem != nil && (verdict == rollout.SitePasses || verdict == rollout.SiteWarns) {
+			key := settings.BadPageKey(program.Group, program.Process)
+			change.Records = append(change.Records, settings.Record{Key: key, IsRemoved: true})
+		}
+		switch verdict {
 		case rollout.SiteSkipped:
 			if f.url != "" {
 				result.warnings = append(result.warnings, fmt.Sprintf("%s: %s is not checked, because no replica "+
 					"could be asked; see supervisorctl doctor", program, f.url))
 			}
-		case rollout.SitePasses:
-			if f.HasProblem {
-				change.Records = append(change.Records, settings.Record{Key: key, IsRemoved: true})
-			}
 		case rollout.SiteWarns:
 			result.warnings = append(result.warnings, f.describeExcuse(program))
 		case rollout.SiteFails:
-			result.failures = append(result.failures,
-				fmt.Sprintf("%s: %s; %s", program, f, rollout.AdviseOnPage(program, f.worst())))
-			change.Records = append(change.Records, settings.Record{Key: key, Value: f.String()})
+			result.failures = append(result.failures, f.describeFailure(program))
+			problem := settings.PageProblem{Finding: f.String(), MayBeAPI: f.MayBeAPI()}
+			change.Records = append(change.Records, problem.Record(program.Group, program.Process))
 		}
 	}
 	s.store(ctx, change)
@@ -116,6 +116,14 @@ func (f siteFinding) worst() rollout.PageResponse {
 // String describes a page that does not serve.
 func (f siteFinding) String() string { return fmt.Sprintf("%s gives %s", f.url, f.worst()) }
 
+func (f siteFinding) describeFailure(program process.Namespec) string {
+	text := fmt.Sprintf("%s: %s; %s", program, f, rollout.AdviseOnPage(program, f.worst()))
+	if f.MayBeAPI() {
+		text += "; if the program has no front page, give it an HTTP ready_check"
+	}
+	return text
+}
+
 func (f siteFinding) describeExcuse(program process.Namespec) string {
 	condition := "unless the program has no front page"
 	finding := f.String()
@@ -145,7 +153,7 @@ func (s siteCheck) poll(ctx context.Context, program process.Namespec, before *r
 				wait = max(wait, reply.Wait)
 			}
 		}
-		_, f.HasProblem = s.deps.Scheduler.View().Settings.Get(settings.BadPageKey(program.Group, program.Process))
+		f.Problem = s.findProblem(program)
 		verdict, elapsed := f.Judge(), time.Since(began)
 		isOver := elapsed >= wait || elapsed >= rollout.ShortPageWait && verdict != rollout.SiteFails
 		if f.url == "" || verdict == rollout.SitePasses || isOver {
@@ -154,6 +162,16 @@ func (s siteCheck) poll(ctx context.Context, program process.Namespec, before *r
 		wakeup.Sleep(ctx, min(max(elapsed/4, minPagePause), maxPagePause))
 	}
 	return f
+}
+
+// findProblem returns the open problem of a program's front page, or nil.
+func (s siteCheck) findProblem(program process.Namespec) *settings.PageProblem {
+	record, exists := s.deps.Scheduler.View().Settings.Get(settings.BadPageKey(program.Group, program.Process))
+	if !exists {
+		return nil
+	}
+	problem := record.PageProblem()
+	return &problem
 }
 
 // findReplicas returns the URL of a program's front page, and the RUNNING replicas in random order, but the healthy ones
