@@ -90,6 +90,42 @@ type partition struct {
 	list []file
 	// last is the newest file, to which records are appended.
 	last lines.File
+	// evicted holds the lines that are older than all files, but that followers may still need.
+	evicted evictedLines
+}
+
+// fileSize returns the size in bytes at which a file of the partition is full.
+func (p *partition) fileSize() int64 { return max(1, min(p.maxBytes/filesPerPartition, maxFileSize)) }
+
+// size returns the total size of the partition's files in bytes.
+func (p *partition) size() (size int64) {
+	for _, entry := range p.list {
+		size += entry.size
+	}
+	return size
+}
+
+// A batch holds new lines of one partition, oldest first, and the IDs of their records.
+type batch struct {
+	ids   []int
+	lines [][]byte
+}
+
+// cut returns the first n lines and the rest.
+func (b batch) cut(n int) (head [][]byte, rest batch) {
+	return b.lines[:n], batch{ids: b.ids[n:], lines: b.lines[n:]}
+}
+
+// countExcess returns how many of the oldest lines must go so that the others fit into maxBytes. The newest line
+// always stays.
+func countExcess(all [][]byte, maxBytes int64) int {
+	for i, line := range slices.Backward(all) {
+		maxBytes -= int64(len(line))
+		if maxBytes < 0 {
+			return min(i+1, len(all)-1)
+		}
+	}
+	return 0
 }
 
 type file struct {
@@ -155,12 +191,7 @@ func (p *partition) records(since time.Time) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		yieldAll := func(all iter.Seq[[]byte]) bool {
 			for line := range all {
-				var r Record
-				if json.Unmarshal(line, &r) != nil || r.ID <= 0 {
-					continue
-				}
-				r.fillLegacyEvent()
-				if !yield(r) {
+				if r, ok := decodeRecord(line); ok && !yield(r) {
 					return false
 				}
 			}
@@ -182,24 +213,32 @@ func (p *partition) records(since time.Time) iter.Seq[Record] {
 	}
 }
 
+// decodeRecord returns the record in a line, or false if the line is unreadable.
+func decodeRecord(line []byte) (r Record, ok bool) {
+	if json.Unmarshal(line, &r) != nil || r.ID <= 0 {
+		return r, false
+	}
+	r.fillLegacyEvent()
+	return r, true
+}
+
 // append writes the records in order, after any that are still buffered from a failed write. It returns an
 // error if some records are still not on disk.
 func (f *files) append(records []Record) (failed error) {
-	var newLines [partitionCount][][]byte
-	var first [partitionCount]int
+	var batches [partitionCount]batch
 	for i := range records {
 		r := &records[i]
-		at := partitionOf(r)
 		line, err := json.Marshal(r)
 		// Marshaling a Record cannot fail in practice, because it has only plain fields.
 		if err != nil {
 			return err
 		}
-		newLines[at] = append(newLines[at], append(line, '\n'))
-		first[at] = cmp.Or(first[at], r.ID)
+		b := &batches[partitionOf(r)]
+		b.ids = append(b.ids, r.ID)
+		b.lines = append(b.lines, append(line, '\n'))
 	}
 	for i := range f.partitions {
-		failed = errors.Join(failed, f.appendTo(&f.partitions[i], first[i], newLines[i]))
+		failed = errors.Join(failed, f.appendTo(&f.partitions[i], batches[i]))
 	}
 	if len(records) > 0 {
 		f.mu.Lock()
@@ -210,42 +249,60 @@ func (f *files) append(records []Record) (failed error) {
 	return failed
 }
 
-// appendTo writes lines to the last file of a partition. It starts a new file if the last one is full.
-func (f *files) appendTo(p *partition, first int, newLines [][]byte) error {
-	size := int64(0)
-	for _, line := range newLines {
-		size += int64(len(line))
+// appendTo writes a batch to a partition, in as many files as it fills. It makes room before each write, so that the
+// partition exceeds its limit only if the newest record does.
+func (f *files) appendTo(p *partition, b batch) (err error) {
+	if f.dir == "" || len(b.lines) == 0 {
+		return p.last.Append(b.lines...)
 	}
-	needsNewFile := len(p.list) == 0 || p.list[len(p.list)-1].size >= min(p.maxBytes/filesPerPartition, maxFileSize)
-	if f.dir != "" && size > 0 && needsNewFile {
-		path := filepath.Join(f.dir, fmt.Sprintf("%s%012d.jsonl", p.prefix, first))
-		f.mu.Lock()
-		closePrevious := p.last.SwitchTo(path)
-		p.list = append(p.list, file{path: path, first: first})
-		f.mu.Unlock()
-		closePrevious()
-		f.prune(p, p.maxBytes-size)
+	if n := countExcess(b.lines, p.maxBytes); n > 0 {
+		// The batch displaces all files, and its own oldest lines, which are therefore never written.
+		var excess [][]byte
+		excess, b = b.cut(n)
+		f.startFile(p, b.ids[0])
+		f.prune(p, 0)
+		p.evicted.add(excess)
 	}
-	if n := len(p.list); n > 0 {
-		p.list[n-1].size += size
+	for len(b.lines) > 0 {
+		if len(p.list) == 0 || p.list[len(p.list)-1].size >= p.fileSize() {
+			f.startFile(p, b.ids[0])
+		}
+		newest, n := &p.list[len(p.list)-1], 0
+		for ; n < len(b.lines) && newest.size < p.fileSize(); n++ {
+			newest.size += int64(len(b.lines[n]))
+		}
+		f.prune(p, p.maxBytes)
+		var head [][]byte
+		head, b = b.cut(n)
+		err = p.last.Append(head...) // Each call retries the lines of a failed one, so only the last error counts.
 	}
-	return p.last.Append(newLines...)
+	return err
+}
+
+// startFile directs the writes of a partition to a new file, whose first record has the given ID.
+func (f *files) startFile(p *partition, first int) {
+	path := filepath.Join(f.dir, fmt.Sprintf("%s%012d.jsonl", p.prefix, first))
+	f.mu.Lock()
+	closePrevious := p.last.SwitchTo(path)
+	p.list = append(p.list, file{path: path, first: first})
+	f.mu.Unlock()
+	closePrevious()
 }
 
 // prune removes the oldest files of a partition while their total size exceeds maxBytes or they have not been
 // modified within the age limit. The newest file always stays.
 func (f *files) prune(p *partition, maxBytes int64) {
-	size := int64(0)
+	size := p.size()
 	age := time.Duration(f.limits.Days) * 24 * time.Hour
-	for _, entry := range p.list {
-		size += entry.size
-	}
 	for len(p.list) > 1 {
 		info, err := os.Stat(p.list[0].path)
 		if size <= maxBytes && err == nil && time.Since(info.ModTime()) < age {
 			return
 		}
 		size -= p.list[0].size
+		if err == nil && time.Since(info.ModTime()) < followerGrace {
+			p.evicted.addFile(p.list[0].path)
+		}
 		if err := os.Remove(p.list[0].path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return
 		}
@@ -270,5 +327,6 @@ func (f *files) close() {
 	for i := range f.partitions {
 		// A write error was already logged when it first occurred.
 		_ = f.partitions[i].last.Close()
+		f.partitions[i].evicted.clear()
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -123,7 +124,13 @@ func TestBounds(t *testing.T) {
 	if len(found) < 50 || len(found) > 1000 || found[0].Text != "who did it" || found[len(found)-1].ID != changes+1 {
 		t.Errorf("%d records, from %+v", len(found), found[0])
 	}
-	size := int64(0)
+	if size := folderSize(t, dir); size > least {
+		t.Errorf("%d bytes of %d", size, least)
+	}
+}
+
+func folderSize(t *testing.T, dir string) (size int64) {
+	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -133,9 +140,101 @@ func TestBounds(t *testing.T) {
 			size += info.Size()
 		}
 	}
-	if size > least+least/2 {
-		t.Errorf("%d bytes of %d", size, least)
+	return size
+}
+
+// expectRun checks that the records have consecutive IDs up to last.
+func expectRun(t *testing.T, what string, records []Record, last int) {
+	t.Helper()
+	for i, r := range records {
+		if want := last - len(records) + 1 + i; r.ID != want {
+			t.Fatalf("%s: record %d of %d has the ID %d, want %d", what, i, len(records), r.ID, want)
+		}
 	}
+}
+
+func TestBurstKeepsTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, limits := t.TempDir(), Limits{Bytes: 64 << 10}
+		share := limits.Bytes / 16 * layout[otherPartition].sixteenths
+		l := open(t, dir, limits)
+		for _, burst := range []int{3000, 1, 7, 100, 3000, 20} {
+			for range burst {
+				l.Add(Record{Kind: Command, Text: strings.Repeat("x", 150)})
+			}
+			found := l.Select(Query{})
+			expectRun(t, fmt.Sprint("after a burst of ", burst), found, l.Last())
+			if size := folderSize(t, dir); size > share || size < share*3/4 || len(found) == 0 {
+				t.Errorf("a burst of %d left %d records in %d bytes, want nearly %d bytes", burst, len(found), size, share)
+			}
+		}
+		l.Close()
+		reopened := open(t, dir, limits)
+		defer reopened.Close()
+		if reopened.Last() != l.Last() {
+			t.Errorf("the last ID is %d after a restart, want %d", reopened.Last(), l.Last())
+		}
+	})
+}
+
+func TestRecordAboveTheLimitIsKept(t *testing.T) {
+	l := open(t, t.TempDir(), Limits{Bytes: 64 << 10})
+	defer l.Close()
+	long := strings.Repeat("x", maxText)
+	for range 3 {
+		l.Add(Record{Kind: Refused, Name: long, User: long, Text: long})
+	}
+	if found := l.Select(Query{}); len(found) != 1 || found[0].ID != 3 {
+		t.Errorf("got %d records, want only the newest", len(found))
+	}
+}
+
+func TestFollowerMissesNothingOfABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := open(t, t.TempDir(), Limits{Bytes: 64 << 10})
+		defer l.Close()
+		seen := l.Add(Record{Kind: Daemon}).ID
+		for _, burst := range []int{50, 3000, 200, 200} {
+			for i := range burst {
+				l.Add(Record{Kind: []Kind{Command, Process}[i%2], Text: strings.Repeat("x", 150)})
+			}
+			written(t, l)
+		}
+		found := l.Select(Query{After: seen})
+		expectRun(t, "the follower", found, l.Last())
+		if len(found) != l.Last()-seen {
+			t.Errorf("the follower got %d records, want %d", len(found), l.Last()-seen)
+		}
+		time.Sleep(followerGrace + time.Second)
+		if late, stored := len(l.Select(Query{After: seen})), len(l.Select(Query{})); late != stored {
+			t.Errorf("a late follower got %d records, want the %d in the files", late, stored)
+		}
+	})
+}
+
+func TestFollowerKeepsUpWithAWriter(t *testing.T) {
+	// The clock of the bubble stands still, so that no record expires on a slow machine.
+	synctest.Test(t, func(t *testing.T) {
+		const total = 2000
+		l := open(t, t.TempDir(), Limits{Bytes: 64 << 10})
+		defer l.Close()
+		seen := l.Add(Record{Kind: Daemon}).ID
+		var writer sync.WaitGroup
+		defer writer.Wait()
+		writer.Go(func() {
+			for i := range total - 1 {
+				l.Add(Record{Kind: []Kind{Command, Process}[i%2], Text: strings.Repeat("x", 150)})
+				if i%300 == 0 {
+					written(t, l)
+				}
+			}
+		})
+		for seen < total && l.Wait(t.Context(), seen) == nil {
+			found := l.Select(Query{After: seen})
+			seen += len(found)
+			expectRun(t, "the follower", found, seen)
+		}
+	})
 }
 
 // TestFullDisk checks that a write failure is logged once, and that the records stay readable and are written

@@ -13,7 +13,8 @@ import (
 type Query struct {
 	// Limit restricts the result to this many of the newest matching records. Zero means no limit.
 	Limit int
-	// After selects only records with a greater ID.
+	// After selects only records with a greater ID. If it is set, the query is that of a follower, which also gets the
+	// records that a burst has just displaced from the files.
 	After int
 	// Since excludes earlier records. The zero value means no lower bound.
 	Since time.Time
@@ -34,6 +35,7 @@ func (l *Log) Select(q Query) []Record {
 // Backward returns the records of a query, newest first. It reads the files as the caller iterates.
 func (l *Log) Backward(q Query) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
+		isFollower, written := q.After > 0, l.Last()
 		l.writing.RunWithTimeout()
 		node := l.Node()
 		l.files.mu.Lock()
@@ -42,7 +44,12 @@ func (l *Log) Backward(q Query) iter.Seq[Record] {
 		}
 		var cursors [partitionCount]*cursor
 		for i := range cursors {
-			cursors[i] = newCursor(l.files.partitions[i].records(q.Since))
+			p := &l.files.partitions[i]
+			records := p.records(q.Since)
+			if isFollower {
+				records = p.evicted.after(records)
+			}
+			cursors[i] = newCursor(records)
 			defer cursors[i].stop()
 		}
 		l.files.mu.Unlock()
@@ -60,6 +67,10 @@ func (l *Log) Backward(q Query) iter.Seq[Record] {
 				return
 			}
 			newest.advance()
+			// The next batch may be written in some partitions only. A follower would move past its other records.
+			if isFollower && r.ID > written {
+				continue
+			}
 			// Times can be out of order if the system clock was set back, so an old time skips the record but
 			// does not end the search.
 			if r.Time < since || until != "" && r.Time > until {
