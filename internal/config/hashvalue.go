@@ -161,9 +161,6 @@ func fieldsOf(t reflect.Type) map[string][]int {
 	return fields
 }
 
-// programReaders is a pool that spares defaultSpec from rebuilding the option tables for each process.
-var programReaders = sync.Pool{New: func() any { return new(loader).programReader() }}
-
 // defaultSpec returns the values that the options of spec have if they are not given. An option without effect, such
 // as ready_timeout without ready_check, is zero.
 func defaultSpec(spec *process.Spec) process.Spec {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
@@ -215,6 +216,17 @@ func (l *loader) programReader() *programReader {
 		l.reader = r
 	}
 	return l.reader
+}
+
+// programReaders spares the code that handles a single spec from building the option tables, which cost more than
+// the spec.
+var programReaders = sync.Pool{New: func() any { return new(loader).programReader() }}
+
+// release returns a reader that has read a section to programReaders.
+func (r *programReader) release() {
+	r.programSpec = r.defaults
+	r.section = *blankSection()
+	programReaders.Put(r)
 }
 
 func parseNumprocs(s string) (int, error) {

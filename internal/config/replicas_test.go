@@ -156,6 +156,19 @@ port=65000
 	}
 }
 
+func TestReplicaSpecReusesOptionTables(t *testing.T) {
+	template := mustLoad(t, "[supervisord]\n[program:web]\ncommand=/bin/true\nreplicas=2\n").ReplicaTemplates()[0]
+	tables := testing.AllocsPerRun(1, func() { new(loader).programReader() })
+	spec := testing.AllocsPerRun(100, func() {
+		if _, err := template.Spec(1, 0); err != nil {
+			t.Fatal(err)
+		}
+	})
+	if spec >= tables {
+		t.Errorf("a spec takes %v allocations, want fewer than the %v of the option tables", spec, tables)
+	}
+}
+
 func TestReplicaChanges(t *testing.T) {
 	for _, tc := range []struct {
 		old, new, values string

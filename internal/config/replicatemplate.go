@@ -64,6 +64,8 @@ func (t *ReplicaTemplate) Spec(index, port int) (*process.Spec, error) {
 			index, t.Name(), port, maxPort)
 	}
 	l := t.newLoader()
+	l.reader = programReaders.Get().(*programReader)
+	defer l.reader.release()
 	s, shared := l.readSharedOptions(t.section(), t.First.Group)
 	shared.replicas = t.ReplicaOptions
 	spec := s.readReplica(&shared, index, port, t.Source.Environment)
