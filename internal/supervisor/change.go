@@ -107,12 +107,32 @@ func (s *Supervisor) Changes(cfg *config.Config) config.Changes {
 }
 
 // changesOf is like Changes, but compares only the wanted groups. A comparison builds the spec of each replica, so the
-// deploy of one app must not compare all others. It calls wanted with mu held.
+// deploy of one app must not compare all others.
 func (s *Supervisor) changesOf(cfg *config.Config, wanted func(group string) bool) config.Changes {
+	target := &config.Config{Broken: cfg.Broken}
+	for _, g := range cfg.Groups {
+		if wanted(g.Name) {
+			target.Groups = append(target.Groups, g)
+		}
+	}
+	active, replicas := s.snapshotGroups(wanted, target.Groups)
+	for i, g := range target.Groups {
+		// After an error, the group lacks a replica. It then counts as changed, and its update reports the error.
+		target.Groups[i], _ = withSuccessors(g, replicas[i], map[*proc]*process.Spec{})
+	}
+	return config.Diff(&config.Config{Groups: active}, target)
+}
+
+// snapshotGroups returns the wanted active groups, and the result of replicasWithSuccessor for each of the configured
+// groups. Both are from the same instant, so that the removal of a replica does not appear as a change. It calls wanted
+// with mu held.
+func (s *Supervisor) snapshotGroups(
+	wanted func(group string) bool, configured []config.Group,
+) (active []config.Group, replicas [][]*proc) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	active := &config.Config{}
-	for _, g := range s.current.Load().byPriority() {
+	set := s.current.Load()
+	for _, g := range set.byPriority() {
 		if !wanted(g.config.Name) {
 			continue
 		}
@@ -125,18 +145,12 @@ func (s *Supervisor) changesOf(cfg *config.Config, wanted func(group string) boo
 			}
 		}
 		now.Specs = withReplicasLast(now.Specs)
-		active.Groups = append(active.Groups, now)
+		active = append(active, now)
 	}
-	target := &config.Config{Broken: cfg.Broken}
-	for _, configured := range cfg.Groups {
-		if !wanted(configured.Name) {
-			continue
-		}
-		// After an error, the group lacks a replica. It then counts as changed, and its update reports the error.
-		g, _ := withHeldReplicas(configured, s.current.Load().named(configured.Name), map[*proc]*process.Spec{})
-		target.Groups = append(target.Groups, g)
+	for _, g := range configured {
+		replicas = append(replicas, replicasWithSuccessor(g, set.named(g.Name)))
 	}
-	return config.Diff(active, target)
+	return active, replicas
 }
 
 // AddGroup activates a configured group and starts its processes that have autostart. It returns ErrBadName,

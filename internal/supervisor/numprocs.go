@@ -45,7 +45,11 @@ func (s *Supervisor) SetNumprocs(
 // asked not to wait.
 const orphanTimeout = 5 * time.Second
 
-// setNumprocsAfterOrphans calls setNumprocs, and tries again whenever an orphan that was in the way has stopped.
+// errReloaded means that setNumprocs has changed nothing, because another request has replaced the configuration.
+var errReloaded = errors.New("the configuration was replaced meanwhile")
+
+// setNumprocsAfterOrphans calls setNumprocs, and tries again after errReloaded and whenever an orphan that was in the
+// way has stopped.
 func (s *Supervisor) setNumprocsAfterOrphans(
 	ctx context.Context, program string, n int,
 ) (fresh []*proc, obsolete []process.Namespec, err error) {
@@ -53,6 +57,9 @@ func (s *Supervisor) setNumprocsAfterOrphans(
 	defer cancel()
 	for {
 		fresh, obsolete, err = s.setNumprocs(context.WithoutCancel(ctx), program, n)
+		if errors.Is(err, errReloaded) {
+			continue
+		}
 		conflict, isConflict := errors.AsType[*orphanError](err)
 		if !isConflict {
 			return fresh, obsolete, err
@@ -67,6 +74,8 @@ func (s *Supervisor) setNumprocsAfterOrphans(
 func (s *Supervisor) setNumprocs(
 	ctx context.Context, program string, n int,
 ) (fresh []*proc, obsolete []process.Namespec, err error) {
+	before := s.Loaded()
+	cfg, invalid := before.WithNumprocs(program, n) // This builds the specs of all programs, so mu is not held yet.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.State() != Running {
@@ -80,14 +89,15 @@ func (s *Supervisor) setNumprocs(
 			return nil, nil, fmt.Errorf("the program has replicas; use supervisorctl scale %s:%s=%d", p.Group, p.Program, n)
 		}
 	}
-	cfg, err := s.loaded.Load().WithNumprocs(program, n)
-	if err != nil {
-		return nil, nil, err
+	if s.Loaded() != before {
+		return nil, nil, errReloaded
+	}
+	if invalid != nil {
+		return nil, nil, invalid
 	}
 	if err := s.checkOrphanNames(cfg, program); err != nil {
 		return nil, nil, err
 	}
-	before := s.loaded.Load().Config
 	s.loaded.Store(newLoadedConfig(cfg))
 	s.recordDesiredNumprocs(program, n, before)
 	var failed []error

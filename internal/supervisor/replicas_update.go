@@ -37,12 +37,13 @@ func withReplicasLast(specs []*process.Spec) []*process.Spec {
 // withHeldReplicas returns a configured group in which the successors of the replicas of g follow the other processes.
 // g may be nil. successors caches the new specs for further calls with the same configuration.
 func withHeldReplicas(cfg config.Group, g *group, successors map[*proc]*process.Spec) (config.Group, error) {
-	if len(cfg.Replicated) == 0 {
-		return cfg, nil
-	}
-	cfg.Specs = withoutReplicas(cfg.Specs)
-	if g == nil {
-		return cfg, nil
+	return withSuccessors(cfg, replicasWithSuccessor(cfg, g), successors)
+}
+
+// replicasWithSuccessor returns the replicas of g that the node still holds after an update to cfg. g may be nil.
+func replicasWithSuccessor(cfg config.Group, g *group) (replicas []*proc) {
+	if len(cfg.Replicated) == 0 || g == nil {
+		return nil
 	}
 	for _, m := range g.procs {
 		next := findTemplate(cfg.Replicated, m.spec.Program)
@@ -50,11 +51,23 @@ func withHeldReplicas(cfg config.Group, g *group, successors map[*proc]*process.
 		if m.spec.IsAppJob() || m.isRetired.Load() { // A retired job or task has no active template.
 			hasSuccessor = m.fitsTemplate(next)
 		}
-		if m.isLeaving.Load() || !hasSuccessor {
-			continue
+		if hasSuccessor && !m.isLeaving.Load() {
+			replicas = append(replicas, m)
 		}
+	}
+	return replicas
+}
+
+// withSuccessors is withHeldReplicas for a result of replicasWithSuccessor. Each spec that successors lacks costs about
+// as much as reading a section, so the first call for a configuration should not hold mu.
+func withSuccessors(cfg config.Group, replicas []*proc, successors map[*proc]*process.Spec) (config.Group, error) {
+	if len(cfg.Replicated) == 0 {
+		return cfg, nil
+	}
+	cfg.Specs = withoutReplicas(cfg.Specs)
+	for _, m := range replicas {
 		if successors[m] == nil {
-			port := 0
+			next, port := findTemplate(cfg.Replicated, m.spec.Program), 0
 			if next.HasAutoPort {
 				port = m.spec.Replica.Port
 			}

@@ -61,8 +61,9 @@ func (s *Supervisor) restoreSparing(g *group, saved []SavedProcess) {
 	if !slices.ContainsFunc(g.procs, (*proc).needsReplacement) {
 		return
 	}
+	spared := slices.DeleteFunc(replicasWithSuccessor(g.config, g), func(m *proc) bool { return !m.needsReplacement() })
 	successors := map[*proc]*process.Spec{}
-	_, _ = withHeldReplicas(g.config, g, successors) // The replacement reports the same error.
+	_, _ = withSuccessors(g.config, spared, successors) // The replacement reports the same error.
 	for _, m := range g.procs {
 		if m.needsReplacement() {
 			s.deferReplacement(m, successors[m])
