@@ -82,6 +82,7 @@ func (s *Supervisor) StageGroup(name string) error {
 func anyGroup(string) bool { return true }
 
 func (s *Supervisor) stage(validate func(*config.Config) error) error {
+	defer s.configRevision.Add(1)
 	cfg, err := s.deps.Reload()
 	if err == nil {
 		err = validate(cfg)
@@ -197,6 +198,7 @@ func (s *Supervisor) addGroup(ctx context.Context, name string) (*group, error) 
 	if err := s.add(ctx, cfg); err != nil {
 		return nil, err
 	}
+	s.configRevision.Add(1)
 	s.sockets.openAll(s.deps.Log.Logger)
 	if !s.started.Load() {
 		return nil, nil
@@ -238,6 +240,7 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	s.markRemoved(g.procs...)
 	s.resumeRemovedJobs(g.procs)
 	s.forgetNumprocs(nil)
+	s.configRevision.Add(1)
 	s.publish(event.GroupRemoved{Group: name, By: caller.From(ctx)})
 	s.offerPrograms(name)
 	return nil

@@ -98,6 +98,7 @@ func (s *Supervisor) setNumprocs(
 	if err := s.checkOrphanNames(cfg, program); err != nil {
 		return nil, nil, err
 	}
+	defer s.configRevision.Add(1)
 	s.loaded.Store(newLoadedConfig(cfg))
 	s.recordDesiredNumprocs(program, n, before)
 	var failed []error

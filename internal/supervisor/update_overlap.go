@@ -20,6 +20,7 @@ var errSuperseded = errors.New("a later update with another configuration has ta
 func (u *update) begin(ctx context.Context) (end func(), err error) {
 	announceEnd := u.announceUpdate(u.name)
 	end = func() {
+		u.configRevision.Add(1)
 		announceEnd()
 		u.mu.Lock()
 		defer u.mu.Unlock()

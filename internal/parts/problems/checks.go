@@ -27,7 +27,8 @@ func (m *Part) ownChecks() []check {
 		{cost: cheap, find: func(context.Context) []doctor.Problem {
 			return doctor.StalledListeners(m.deps.Supervisor.StalledListeners())
 		}},
-		{cost: costly, find: m.configurationProblems, loadedRules: m.topology.loadedRules},
+		{cost: costly, find: m.configurationProblems, inputs: m.configurationInputs},
+		{cost: costly, find: m.placementProblems},
 		{cost: costly, find: m.runtimeProblems},
 		{cost: rare, find: m.deps.SearchDisks},
 		{cost: intrusive, find: func(ctx context.Context) []doctor.Problem { return m.probeReceivers(ctx) }},
@@ -86,13 +87,19 @@ func (m *Part) configurationProblems(context.Context) []doctor.Problem {
 	cfg, v := m.deps.Supervisor.Loaded(), m.deps.Scheduler.View()
 	fresh, err := m.deps.Loader.RereadPartly()
 	found := slices.Concat(m.changedFiles(fresh, err), doctor.Links(cfg), doctor.UnmatchedNames(cfg, v),
-		doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v), m.topology.ineffectiveRules(cfg))
+		m.topology.ineffectiveRules(cfg))
 	if err != nil {
 		return found
 	}
 	// These checks read the files, because an upgrade in place does not hand over the sections for other nodes.
 	return slices.Concat(found, doctor.Typos(fresh, m.deps.setsFolder()), doctor.ProgramsWithoutNode(fresh, v),
 		doctor.ReplicasWithoutFailover(fresh, v))
+}
+
+// placementProblems compares the loaded apps with the nodes that may run them. It reads no file.
+func (m *Part) placementProblems(context.Context) []doctor.Problem {
+	cfg, v := m.deps.Supervisor.Loaded(), m.deps.Scheduler.View()
+	return slices.Concat(doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v))
 }
 
 // runtimeProblems reports orphans, and the options and kernel features that are not in effect for the local processes.

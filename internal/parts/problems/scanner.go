@@ -9,7 +9,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/rules"
 )
 
 const (
@@ -27,7 +26,7 @@ type depth int
 const (
 	// background uses every result that is not known to be outdated.
 	background depth = 0
-	// current runs the cheap checks of all nodes. A node runs its costly checks too if it has recorded an event.
+	// current runs the cheap checks of all nodes. A node runs a costly check too if its inputs have changed.
 	current depth = 1
 	// thorough runs all checks of all nodes.
 	thorough depth = 2
@@ -64,25 +63,22 @@ const (
 type check struct {
 	cost cost
 	find func(context.Context) []doctor.Problem
-	// loadedRules is set if new rules outdate the result. Only the node that a user asks records a reread in its history.
-	loadedRules func() *rules.Set
+	// inputs returns the current inputs of the check. If it is nil, every record of the history outdates the result.
+	inputs func() inputs
 }
 
-// currentRules returns the rules on which the check depends, or nil.
-func (c check) currentRules() *rules.Set {
-	if c.loadedRules == nil {
-		return nil
+func (c check) currentInputs(log *history.Log) inputs {
+	if c.inputs == nil {
+		return inputs{lastRecord: log.Last()}
 	}
-	return c.loadedRules()
+	return c.inputs()
 }
 
 // findings is the result of one run of a check.
 type findings struct {
 	problems []doctor.Problem
-	// lastRecord is the ID of the last record of the history before the run.
-	lastRecord int
-	// rules is the result of currentRules before the run.
-	rules *rules.Set
+	// inputs is the result of currentInputs before the run.
+	inputs inputs
 }
 
 // A scanner runs the node's own checks.
@@ -99,7 +95,7 @@ func newScanner(ctx context.Context, log *history.Log, checks []check) *scanner 
 	s := &scanner{history: log, checks: checks, flights: make([]flight[findings], len(checks))}
 	for i, c := range checks {
 		s.flights[i].run = func() findings {
-			result := findings{lastRecord: log.Last(), rules: c.currentRules()}
+			result := findings{inputs: c.currentInputs(log)}
 			result.problems = survivePanic(func() []doctor.Problem { return c.find(ctx) })
 			return result
 		}
@@ -150,14 +146,13 @@ func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.
 	case cost == costly, d == background:
 		age = scanInterval
 	}
-	lastRecord := s.history.Last()
+	now := s.checks[i].currentInputs(s.history)
 	result, isCurrent := s.flights[i].get(ctx, age, d.checkTimeout())
 	if s.checks[i].cost == rare && len(result.problems) == 0 {
 		// A search that takes a while does not make the health of the programs unknown.
 		return nil, isCurrent || d != thorough
 	}
-	isOutdated := result.lastRecord < lastRecord || result.rules != s.checks[i].currentRules()
-	if isCurrent && isOutdated {
+	if isCurrent && now.outdates(result.inputs) {
 		result, isCurrent = s.flights[i].get(ctx, ageAfterEvent, d.checkTimeout())
 	}
 	return result.problems, isCurrent
