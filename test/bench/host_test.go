@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"testing"
@@ -9,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
-// builtDaemon is the daemon as make build leaves it.
-const builtDaemon = "../../bin/supvisors"
+// builtDaemon is the daemon as make build leaves it, unless $SUPERVISORD has the absolute path of another build.
+var builtDaemon = cmp.Or(os.Getenv("SUPERVISORD"), "../../bin/supvisors")
 
 // newHost returns a host that runs the daemon in the file binary.
 func newHost(t testing.TB, binary string) *daemontest.Host {

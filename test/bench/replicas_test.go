@@ -2,8 +2,11 @@ package bench
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -61,37 +64,143 @@ func BenchmarkReplicaFailover(b *testing.B) {
 }
 
 func measureFailover(b *testing.B, apps int) {
-	const replicas = 10
-	// Statistics are off, because they cost time for each process, whether or not it is a replica.
-	sections := []string{"stats_enabled=OFF\n"}
-	for i := range apps {
-		sections = append(sections, replicatedProgram(fmt.Sprint("app", i), replicas))
-	}
-	master, followers := findMaster(b, startCluster(b, 3, func(int) string { return strings.Join(sections, "") }))
-	// The benchmark asks a follower for the state, so that its requests do not count as the Master's work.
-	observer, victim := followers[0], followers[1]
-	awaitReplicas(b, observer, apps*replicas, 3)
-	// A slow start makes programs degraded, and the nodes store their recovery 20 s after it.
-	<-time.After(25 * time.Second)
+	c := startReplicaCluster(b, apps)
+	defer c.kill()
+	observer, victim := c.followers[0], c.followers[1]
+	lost := len(replicaPIDs(b, victim))
 
-	before := processorTime(b, master.pid)
+	before := processorTime(b, c.master.pid)
 	<-time.After(watched)
-	rested := processorTime(b, master.pid)
+	rested := processorTime(b, c.master.pid)
 	b.ReportMetric(1000*(rested-before).Seconds()/watched.Seconds(), "rest-cpu-ms/s")
 
-	lostAt := time.Now()
+	starts, lostAt := c.countStarts(), time.Now()
 	victim.daemon.Kill()
 	victim.daemon.KillAll()
-	awaitReplicas(b, observer, apps*replicas, 2)
-	b.ReportMetric(1000*(processorTime(b, master.pid)-rested).Seconds(), "failover-cpu-ms")
-	b.ReportMetric(time.Since(lostAt).Seconds(), "failover-s")
+	c.awaitStarts(starts + lost)
+	b.ReportMetric(c.statTally().ModTime().Sub(lostAt).Seconds(), "failover-s")
+	b.ReportMetric(1000*(c.awaitIdleMaster()-rested).Seconds(), "failover-cpu-ms")
+	c.checkRunning(observer, 2)
+}
 
-	// An orderly shutdown would move all replicas to the last node.
-	for _, node := range []clusterNode{observer, master} {
+// BenchmarkAppsAfterIncident measures the Master's CPU time for one call of ops.apps on another of three nodes, after
+// one of the Master's replicas was killed and has started again. Each application has 10 replicas. The most costly call
+// is reported beside the median, because a call checks the configuration if the last check is 15 s old.
+//
+//	make build && go test -run '^$' -bench AppsAfterIncident/replicas=800 -benchtime 9x ./test/bench
+func BenchmarkAppsAfterIncident(b *testing.B) {
+	for _, replicas := range []int{80, 800} {
+		b.Run(fmt.Sprint("replicas=", replicas), func(b *testing.B) {
+			c := startReplicaCluster(b, replicas/replicasPerApp)
+			defer c.kill()
+			var used []time.Duration
+			for b.Loop() {
+				// Each incident hits another replica, so that no crash loop delays a start.
+				starts, pids := c.countStarts(), replicaPIDs(b, c.master)
+				if err := syscall.Kill(pids[len(used)%len(pids)], syscall.SIGKILL); err != nil {
+					b.Fatal(err)
+				}
+				c.awaitStarts(starts + 1)
+				c.awaitIdleMaster()
+				before := processorTime(b, c.master.pid)
+				c.checkRunning(c.followers[0], 3)
+				<-time.After(300 * time.Millisecond) // The call may have begun a garbage collection.
+				used = append(used, processorTime(b, c.master.pid)-before)
+			}
+			slices.Sort(used)
+			b.ReportMetric(1000*used[len(used)/2].Seconds(), "median-cpu-ms")
+			b.ReportMetric(1000*slices.Max(used).Seconds(), "max-cpu-ms")
+			b.ReportMetric(0, "ns/op") // An iteration mostly waits.
+		})
+	}
+}
+
+const replicasPerApp = 10
+
+// A replicaCluster is three nodes with many replicas. A benchmark can wait for it without a request to any node, which
+// would count as the Master's work: even a follower asks the Master for the problems of the cluster.
+type replicaCluster struct {
+	b         *testing.B
+	master    clusterNode
+	followers []clusterNode
+	replicas  int
+	// tally is a file to which each replica appends one byte when it is ready.
+	tally string
+}
+
+// startReplicaCluster returns a cluster in which all replicas of the applications run, and which is at rest.
+func startReplicaCluster(b *testing.B, apps int) *replicaCluster {
+	c := &replicaCluster{b: b, replicas: apps * replicasPerApp, tally: filepath.Join(b.TempDir(), "tally")}
+	// Statistics are off, because they cost time for each process, whether or not it is a replica.
+	sections := "stats_enabled=OFF\n"
+	for i := range apps {
+		program := replicatedProgram(fmt.Sprint("app", i), replicasPerApp)
+		sections += strings.Replace(program, "echo ready;", "echo ready; echo >>"+c.tally+";", 1)
+	}
+	c.master, c.followers = findMaster(b, startCluster(b, 3, func(int) string { return sections }))
+	awaitReplicas(b, c.followers[0], c.replicas, 3)
+	// A slow start makes programs degraded, and the nodes store their recovery 20 s after it.
+	<-time.After(25 * time.Second)
+	return c
+}
+
+func (c *replicaCluster) statTally() os.FileInfo {
+	info, err := os.Stat(c.tally)
+	if err != nil {
+		c.b.Fatal(err)
+	}
+	return info
+}
+
+// countStarts returns how often a replica has become ready.
+func (c *replicaCluster) countStarts() int { return int(c.statTally().Size()) }
+
+func (c *replicaCluster) awaitStarts(count int) {
+	c.master.daemon.Until(fmt.Sprint(count, " replicas have started"), func() bool { return c.countStarts() >= count })
+}
+
+// awaitIdleMaster waits for a second in which the Master is nearly idle, and returns its CPU time before that second.
+func (c *replicaCluster) awaitIdleMaster() (used time.Duration) {
+	c.master.daemon.Until("the Master is idle", func() bool {
+		used = processorTime(c.b, c.master.pid)
+		<-time.After(time.Second)
+		return processorTime(c.b, c.master.pid)-used < 20*time.Millisecond
+	})
+	return used
+}
+
+// checkRunning calls ops.apps once, and ends the benchmark unless all replicas run on the given number of nodes.
+func (c *replicaCluster) checkRunning(observer clusterNode, nodes int) {
+	if running, holders := countReplicas(c.b, observer); running != c.replicas || holders != nodes {
+		c.b.Fatalf("%d replicas run on %d nodes, want %d on %d", running, holders, c.replicas, nodes)
+	}
+}
+
+// kill ends the nodes at once, because an orderly shutdown would move all replicas to the last node.
+func (c *replicaCluster) kill() {
+	nodes := append([]clusterNode{c.master}, c.followers...)
+	for _, node := range nodes {
 		node.daemon.Kill()
 	}
-	observer.daemon.KillAll()
-	master.daemon.KillAll()
+	for _, node := range nodes {
+		node.daemon.KillAll()
+	}
+}
+
+// replicaPIDs returns the process IDs of the replicas that run on a node, in the order of their names.
+func replicaPIDs(b *testing.B, node clusterNode) (pids []int) {
+	var processes []struct {
+		PID int `xmlrpc:"pid"`
+	}
+	if err := node.client.Call(b.Context(), "supervisor.getAllProcessInfo", &processes); err != nil {
+		b.Fatal(err)
+	}
+	for _, p := range processes {
+		if p.PID > 0 {
+			pids = append(pids, p.PID)
+		}
+	}
+	return pids
 }
 
 // findMaster separates the Master from the other nodes.
