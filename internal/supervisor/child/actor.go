@@ -52,6 +52,8 @@ type Actor struct {
 	logs logs
 	// resumedStreams has the bit 1<<Stream set for each stream whose log was busy and accepts output again.
 	resumedStreams atomic.Uint32
+	// copying is the copier whose chunk finishCopy has yet to complete, or nil.
+	copying *copier
 	// session holds the latest child and its pipes, even after the child has exited. It may be nil.
 	session *session
 	// launching is the start in progress, or nil.

@@ -21,6 +21,8 @@ type asyncWriter struct {
 	pending []byte
 	// idle is closed when all pending output has been written. It is nil while nothing is pending.
 	idle chan struct{}
+	// isUnnoticed is true during a reserved write that has not held up the actor, which then needs no onDrained.
+	isUnnoticed bool
 }
 
 func (s *asyncWriter) write(data []byte) {
@@ -31,6 +33,27 @@ func (s *asyncWriter) write(data []byte) {
 		s.idle = make(chan struct{})
 		go s.run()
 	}
+}
+
+// reserve makes an idle writer busy until writeReserved returns.
+func (s *asyncWriter) reserve() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.idle = make(chan struct{})
+	s.isUnnoticed = true
+}
+
+// writeReserved writes data, and the output that was added since reserve, on the calling goroutine.
+func (s *asyncWriter) writeReserved(data []byte) {
+	s.out(data)
+	s.run()
+}
+
+// requestOnDrained makes a reserved write end with a call of onDrained, unless it has ended already.
+func (s *asyncWriter) requestOnDrained() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isUnnoticed = false
 }
 
 func (s *asyncWriter) isBusy() bool {
@@ -48,8 +71,11 @@ func (s *asyncWriter) run() {
 			close(s.idle)
 			s.idle = nil
 			s.pending = nil
+			isUnnoticed := s.isUnnoticed
 			s.mu.Unlock()
-			s.onDrained()
+			if !isUnnoticed {
+				s.onDrained()
+			}
 			return
 		}
 		s.mu.Unlock()

@@ -23,7 +23,7 @@
 //   - Health checks: check.go, notify.go.
 //   - Stopping descendants: group.go, tree.go.
 //   - All processes of an app: appprocesses.go, apppause.go.
-//   - Output: session.go, output.go, logs.go, target.go, filequeue.go, asyncwriter.go, tail.go.
+//   - Output: session.go, output.go, copier.go, logs.go, target.go, filequeue.go, asyncwriter.go, tail.go.
 //   - Clustering: lease.go, leasetree.go, takeover.go, addresses.go, addresswatch.go.
 //   - Upgrades and recovery after a daemon crash: freeze.go, leftover.go, poststop.go.
 //   - The operating system: spawner.go, system.go, reaper.go, poller.go, pipes.go, exec.go, resources.go.

@@ -53,17 +53,40 @@ func (q *fileQueue) submit(op fileOp) {
 	q.mu.Lock()
 	q.ops = append(q.ops, op)
 	// The queue can still be running from an earlier call only if it has become a backlog.
-	if q.isRunning {
+	wasRunning := q.isRunning
+	q.isRunning = true
+	q.mu.Unlock()
+	if !wasRunning {
+		q.actor.goAsync(q.run)
+		q.await(diskTimeout - q.actor.mailbox.busyFor())
+	}
+}
+
+// reserve marks an empty queue as running until writeReserved returns. The actor must call await before submit.
+func (q *fileQueue) reserve() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.isRunning = true
+}
+
+// writeReserved writes data, and performs the operations that were added since reserve, on the calling goroutine.
+func (q *fileQueue) writeReserved(data []byte, pid int) {
+	q.perform(fileOp{do: func() { q.writeNow(data, pid) }})
+	q.run()
+}
+
+// await waits until the queue is empty, and makes it a backlog if the timeout expires first.
+func (q *fileQueue) await(timeout time.Duration) {
+	q.mu.Lock()
+	if !q.isRunning {
 		q.mu.Unlock()
 		return
 	}
 	waiter := q.actor.cfg.latches.Get()
-	q.isRunning = true
 	q.waiter = waiter
 	q.mu.Unlock()
 
-	q.actor.goAsync(q.run)
-	if waiter.Wait(diskTimeout - q.actor.mailbox.busyFor()) {
+	if waiter.Wait(timeout) {
 		return
 	}
 	q.mu.Lock()
@@ -101,9 +124,13 @@ func (q *fileQueue) perform(op fileOp) {
 		op.do()
 		return
 	}
-	q.target.mark(op.pid)
-	q.target.write(*op.output)
+	q.writeNow(*op.output, op.pid)
 	outputBuffers.Put(op.output)
+}
+
+func (q *fileQueue) writeNow(data []byte, pid int) {
+	q.target.mark(pid)
+	q.target.write(data)
 }
 
 // finish announces that the queue is empty. The caller holds mu.
@@ -112,6 +139,8 @@ func (q *fileQueue) finish() {
 	if q.waiter != nil {
 		q.waiter.Open()
 		q.waiter = nil
+	}
+	if q.drained == nil {
 		return
 	}
 	q.actor.cfg.backlogs.Delete(q)

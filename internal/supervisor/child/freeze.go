@@ -133,6 +133,7 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 }
 
 func (s *session) save(saved *Saved) {
+	s.stopCopiers()
 	child := s.child.Save()
 	if s.hasExited || s.actor.survivors != nil {
 		child.PID = 0

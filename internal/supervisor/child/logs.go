@@ -326,11 +326,7 @@ func (a *Actor) discardedStreams(spec *process.Spec) (streams [3]bool) {
 func (l *log) write(data, formatted []byte, pid int) {
 	l.counters.bytes.Add(uint64(len(data)))
 	for _, t := range l.targets {
-		if t.formatted {
-			t.consume(formatted, pid)
-		} else {
-			t.consume(data, pid)
-		}
+		t.consume(t.selectText(data, formatted), pid)
 	}
 }
 

@@ -14,6 +14,8 @@ type mailbox struct {
 	owner interface {
 		// handleIO processes the pending output and exits of children.
 		handleIO()
+		// finishCopy is called before every job, handleIO and shutdown. It completes what the last job has left open.
+		finishCopy()
 		// shutdown releases all resources after the mailbox was closed.
 		shutdown()
 		// goAsync runs the function on another goroutine without blocking.
@@ -193,10 +195,12 @@ var errPanicked = errors.New("internal error, the activity log has the details")
 
 func (m *mailbox) run(f func() error) (err error) {
 	defer m.owner.recoverPanic(f, func() { err = errPanicked })
+	m.owner.finishCopy()
 	return f()
 }
 
 func (m *mailbox) runCallback(f func()) {
 	defer m.owner.recoverPanic(m, func() {})
+	m.owner.finishCopy()
 	f()
 }

@@ -35,10 +35,16 @@ type output struct {
 	bytesUntilWiden int
 	// readsUntilWiden counts down the large reads until the read buffer is enlarged. If it is 0, the buffer keeps its size.
 	readsUntilWiden uint8
+
+	// copier is nil unless the pipe is busy.
+	copier *copier
+	// chunks is the number of chunks since countedSince that make the pipe count as busy.
+	chunks       int
+	countedSince time.Time
 }
 
 func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec *process.LogSpec) *output {
-	o := &output{actor: a, session: s, stream: stream, log: to}
+	o := &output{actor: a, session: s, stream: stream, log: to, countedSince: time.Now()}
 	if o.log.format != process.FormatRaw || len(o.log.servers) > 0 {
 		o.lines = &lineSplitter{emit: o.addLine}
 	}
@@ -60,7 +66,18 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 // consume processes a chunk of output. It does not retain data.
 func (o *output) consume(data []byte) {
 	defer o.actor.recoverPanic(o, func() {})
+	o.inspect(data)
+	if o.capture != nil {
+		o.capture.consume(data)
+		return
+	}
+	o.write(data)
+}
+
+// inspect shows a chunk to everything that needs the output exactly as it was read.
+func (o *output) inspect(data []byte) {
 	o.countRead(len(data))
+	o.countChunk(len(data))
 	if o.actor.cfg.Hooks.Raw != nil && !o.isHook {
 		o.actor.cfg.Hooks.Raw(o.stream, data)
 		o.actor.deliverOutbox()
@@ -73,11 +90,6 @@ func (o *output) consume(data []byte) {
 	} else if o.hookTail != nil {
 		o.hookTail.consume(o.stream, data)
 	}
-	if o.capture != nil {
-		o.capture.consume(data)
-		return
-	}
-	o.write(data)
 }
 
 // end flushes the withheld output: a possible start of a capture token, and an incomplete line.
@@ -98,13 +110,17 @@ func (o *output) flushLine() {
 }
 
 func (o *output) write(data []byte) {
+	data, stamp := o.convert(data)
+	o.log.write(data, o.text, o.session.pid)
+	o.announce(data, stamp)
+}
+
+// convert applies strip_ansi to a chunk, and puts the formatted lines that it completes into o.text. Both are valid
+// until the next call. See Hooks.Log for stamp.
+func (o *output) convert(data []byte) (_ []byte, stamp time.Time) {
 	if o.ansi != nil {
 		data = o.ansi.strip(data)
 	}
-	if len(data) == 0 {
-		return
-	}
-	var stamp time.Time
 	if o.lines != nil {
 		o.text = o.text[:0]
 		at := o.lines.consume(data)
@@ -112,7 +128,14 @@ func (o *output) write(data []byte) {
 			stamp = at
 		}
 	}
-	o.log.write(data, o.text, o.session.pid)
+	return data, stamp
+}
+
+// announce passes output that was written to the log on to the debug log and Hooks.Log.
+func (o *output) announce(data []byte, stamp time.Time) {
+	if len(data) == 0 {
+		return
+	}
 	a := o.actor
 	if a.isDebugging() {
 		a.cfg.Logger.Debug(ini.Repr(a.machine.Spec().Name) + " " + o.stream.String() + " output:\n" + readable(data))

@@ -138,6 +138,8 @@ type osChild struct {
 	polled [3]bool
 	// wide marks the enlarged pipes, and hasWideReads those of them that are read with a large buffer.
 	wide, hasWideReads [3]bool
+	// isLent marks the pipes for which a copier waits instead of the poller.
+	isLent [3]bool
 	// foreign is set if the process was adopted from a killed daemon and so is not a child of this one.
 	foreign *foreignProcess
 	// parent is the pid of the process that inherits the child's orphans.
@@ -209,10 +211,10 @@ func (c *osChild) Save() SavedChild {
 	return saved
 }
 
-// watch requests one call of Sink.Ready when the stream becomes ready.
+// watch requests one call of Sink.Ready when the stream becomes ready, unless its pipe is lent.
 func (c *osChild) watch(stream Stream, events uint32) error {
 	fd := c.fds[stream]
-	if fd < 0 {
+	if fd < 0 || c.isLent[stream] {
 		return nil
 	}
 	if c.polled[stream] {
@@ -220,6 +222,56 @@ func (c *osChild) watch(stream Stream, events uint32) error {
 	}
 	c.polled[stream] = true
 	return c.system.poller.add(fd, events, func() { c.sink.Ready(stream) })
+}
+
+// lend returns a duplicate of a stream's pipe, for which a goroutine can wait in the Go runtime's poller until reclaim
+// is called. That goroutine must then call closeLent. lend returns nil if maxCopiers pipes are lent, or if no descriptor
+// is free.
+func (c *osChild) lend(stream Stream) *os.File {
+	if c.system.lentPipeCount.Add(1) > maxCopiers {
+		c.system.lentPipeCount.Add(-1)
+		return nil
+	}
+	fd, err := unix.FcntlInt(uintptr(c.fds[stream]), unix.F_DUPFD_CLOEXEC, 3)
+	if err != nil {
+		c.system.lentPipeCount.Add(-1)
+		return nil
+	}
+	c.isLent[stream] = true
+	return os.NewFile(uintptr(fd), stream.String())
+}
+
+// reclaim ends the waits for a lent pipe. It does not close the pipe, because Close waits for the reader.
+func (c *osChild) reclaim(stream Stream, pipe *os.File) {
+	c.isLent[stream] = false
+	_ = pipe.SetReadDeadline(time.Now()) // After an error, no goroutine waits for the pipe.
+}
+
+// closeLent closes a result of lend. Any goroutine may call it.
+func (c *osChild) closeLent(pipe *os.File) {
+	pipe.Close()
+	c.system.lentPipeCount.Add(-1)
+}
+
+// readBuffer is a buffer from a pool. The zero value is no buffer.
+type readBuffer struct {
+	bytes *[]byte
+	pool  *sync.Pool
+}
+
+// getBuffer returns a buffer for reading the stream.
+func (c *osChild) getBuffer(stream Stream) readBuffer {
+	pool := &c.system.buffers
+	if c.hasWideReads[stream] {
+		pool = &wideBuffers
+	}
+	return readBuffer{bytes: pool.Get().(*[]byte), pool: pool}
+}
+
+func (b readBuffer) release() {
+	if b.bytes != nil {
+		b.pool.Put(b.bytes)
+	}
 }
 
 // minReadCost is the minimum number of bytes that one read deducts from the budget. It keeps a child that sends
@@ -231,14 +283,10 @@ func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, er
 	if fd < 0 {
 		return false, io.EOF
 	}
-	buffers := &c.system.buffers
-	if c.hasWideReads[stream] {
-		buffers = &wideBuffers
-	}
-	buf := buffers.Get().(*[]byte)
-	defer buffers.Put(buf)
+	buffer := c.getBuffer(stream)
+	defer buffer.release()
 	for budget > 0 {
-		n, err := unix.Read(fd, *buf)
+		n, err := unix.Read(fd, *buffer.bytes)
 		switch {
 		case errors.Is(err, unix.EINTR):
 		case errors.Is(err, unix.EAGAIN):
@@ -248,7 +296,7 @@ func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, er
 		case n == 0:
 			return false, io.EOF
 		default:
-			f((*buf)[:n])
+			f((*buffer.bytes)[:n])
 			budget -= max(n, minReadCost)
 		}
 	}

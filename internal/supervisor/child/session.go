@@ -116,16 +116,27 @@ func (s *session) pump() (ended bool) {
 	return pending&exitBit != 0
 }
 
-// readStreams reads each stream whose bit 1<<Stream is set, unless its log is busy.
+// readStreams reads each stream whose bit 1<<Stream is set, unless its log is busy. Stdout comes first, so that an error
+// follows the output that has preceded it.
 func (s *session) readStreams(bits uint32) {
+	if out := s.outputs[Stdout]; bits&(1<<Stderr) != 0 && out != nil && out.copier != nil {
+		bits |= 1 << Stdout // The poller does not report a pipe that has a copier.
+	}
 	for _, stream := range []Stream{Stdout, Stderr} {
-		if out := s.outputs[stream]; bits&(1<<stream) == 0 || out == nil || out.log.isBusy() {
-			continue
+		if out := s.outputs[stream]; bits&(1<<stream) != 0 && out != nil && !out.log.isBusy() {
+			s.readTurn(stream)
 		}
-		more := s.read(stream, turnBudget)
-		if more {
-			s.post(1 << stream)
-		}
+	}
+}
+
+// readTurn reads about turnBudget bytes at most from a stream, and arranges for the rest to be read later.
+func (s *session) readTurn(stream Stream) {
+	more := s.read(stream, turnBudget)
+	if more {
+		s.post(1 << stream)
+	}
+	if out := s.outputs[stream]; out != nil {
+		out.startCopierIfBusy()
 	}
 }
 
@@ -137,6 +148,7 @@ func (s *session) read(stream Stream, budget int) (more bool) {
 	}
 	more, err := s.child.Read(stream, budget, out.consume)
 	if err != nil {
+		out.stopCopier()
 		out.end()
 		s.child.Close(stream)
 		s.outputs[stream] = nil
@@ -161,6 +173,7 @@ func (s *session) finish() (reason string) {
 		c.removeCgroup()
 	}
 	s.hasExited = true
+	s.stopCopiers()
 	s.stdin = nil
 	s.child.Close(Stdin)
 	for _, stream := range []Stream{Stdout, Stderr} {
@@ -195,6 +208,7 @@ func (s *session) close() {
 	if s == nil {
 		return
 	}
+	s.stopCopiers()
 	for _, out := range s.outputs {
 		// A stream is still open here if a grandchild holds the pipe.
 		if out != nil {

@@ -27,6 +27,8 @@ type System struct {
 	buffers sync.Pool
 	// widePipeCount is the number of pipes that are currently enlarged.
 	widePipeCount atomic.Int32
+	// lentPipeCount is the number of pipes that copiers hold.
+	lentPipeCount atomic.Int32
 	workers       workers
 	records       *leftover.File
 	cgroups       *cgroup.Groups
@@ -106,13 +108,21 @@ func (s *System) SetRecords(records *leftover.File) { s.records = records }
 func (s *System) Run() error {
 	s.running.Go(func() { s.reaper.run(s.quit) })
 	err := s.poller.run()
-	select {
-	case <-s.quit:
+	if s.hasQuit() {
 		err = nil
-	default:
 	}
 	s.running.Wait()
 	return err
+}
+
+// hasQuit reports whether Suspend or Close has been called.
+func (s *System) hasQuit() bool {
+	select {
+	case <-s.quit:
+		return true
+	default:
+		return false
+	}
 }
 
 // Suspend makes Run return for an in-place upgrade. Spawn still works until Close, so that the upgrade does not
@@ -126,13 +136,11 @@ func (s *System) Suspend() error {
 // keeps the empty cgroups, because a child that was just spawned may not have entered its cgroup yet.
 func (s *System) Close() error {
 	s.execErrors.close()
-	select {
-	case <-s.quit:
+	if s.hasQuit() {
 		return nil
-	default:
-		s.cgroups.Close()
-		return s.Suspend()
 	}
+	s.cgroups.Close()
+	return s.Suspend()
 }
 
 // Lookup implements Spawner.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
@@ -33,6 +34,14 @@ type target struct {
 	counters *traffic
 }
 
+// selectText returns the form of a chunk that the target takes.
+func (t *target) selectText(raw, formatted []byte) []byte {
+	if t.formatted {
+		return formatted
+	}
+	return raw
+}
+
 // consume writes a chunk of output. If the write fails, the chunk is lost and the child is not affected.
 func (t *target) consume(data []byte, pid int) {
 	switch {
@@ -40,12 +49,51 @@ func (t *target) consume(data []byte, pid int) {
 	case t.queue != nil:
 		t.queue.write(data, pid)
 	default:
-		t.mark(pid)
-		if t.printer != nil {
-			t.printer.isMidLine = data[len(data)-1] != '\n'
-		}
+		t.prepareAsync(data, pid)
 		t.async.write(data)
 	}
+}
+
+// prepareAsync does the actor's part of a write to a target that may block.
+func (t *target) prepareAsync(data []byte, pid int) {
+	t.mark(pid)
+	if t.printer != nil {
+		t.printer.isMidLine = data[len(data)-1] != '\n'
+	}
+}
+
+// reserve, writeReserved and awaitReserved divide consume into three steps, so that a copier can write on its own
+// goroutine. The actor calls reserve while the target is not busy, and awaitReserved before it uses the target again.
+func (t *target) reserve(data []byte, pid int) {
+	switch {
+	case len(data) == 0:
+	case t.queue != nil:
+		t.queue.reserve()
+	default:
+		t.prepareAsync(data, pid)
+		t.async.reserve()
+	}
+}
+
+// writeReserved takes the arguments of reserve. It blocks as long as the log does.
+func (t *target) writeReserved(data []byte, pid int) {
+	switch {
+	case len(data) == 0:
+	case t.queue != nil:
+		t.queue.writeReserved(data, pid)
+	default:
+		t.async.writeReserved(data)
+	}
+}
+
+// awaitReserved waits for the reserved write if the target is a regular file. If the write has not ended by then, the
+// target is busy, and calls resumeReading later.
+func (t *target) awaitReserved(timeout time.Duration) {
+	if t.queue != nil {
+		t.queue.await(timeout)
+		return
+	}
+	t.async.requestOnDrained()
 }
 
 // mark records when, and by which process, the next piece of output was written.
