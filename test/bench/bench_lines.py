@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Measures the daemon's CPU time while 20 programs each write 1,000 lines a second, one line at a time.
+"""Measures the daemon's CPU time while 20 programs write 1,000 lines a second in all, one line at a time.
 
 The lines have 100 bytes. They go first to a file for each program, and then to /dev/stdout, which is a pipe as in a
-container."""
+container. A much higher rate would saturate a core, and each read would then get several lines."""
 
 import os
 import subprocess
@@ -12,7 +12,7 @@ from pathlib import Path
 from benchlib import Daemon, Results, Target, cpu_s, interleave, parse
 
 PROGRAMS = 20
-LINES_PER_SECOND = 1000
+LINES_PER_SECOND = 1000 // PROGRAMS  # This is the rate of each program.
 LINE_BYTES = 100
 
 
