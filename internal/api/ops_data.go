@@ -8,7 +8,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/survey"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -115,7 +114,7 @@ func (o *operations) describeData(ctx context.Context, apps []ops.App) {
 				apps[i].SpreadNote = ops.ExplainNoSpread(app.Name, data.Node)
 			}
 			if cause := o.scheduler.View().DataCause(app.Name); cause.IsKnown() {
-				apps[i].StickyNote = survey.ExplainStickiness(app.Name, data.Node, cause.Example)
+				apps[i].StickyNote = ops.ExplainStickiness(app.Name, data.Node, cause.Example)
 			}
 			apps[i].Data = data.Summary()
 			if data.Absence != "" {

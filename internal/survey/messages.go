@@ -97,12 +97,6 @@ func AdviseReturn(app, node string) string {
 		"which sets the newer data aside", app, node)
 }
 
-// ExplainStickiness says that a written file keeps an app on a node, and how to end that.
-func ExplainStickiness(app, node, file string) string {
-	return fmt.Sprintf("%s is sticky because it has written %s, so it waits for %s instead of failing over; "+
-		"if you can afford to lose such files, list them in disposable, and deploy", app, Printable(file), node)
-}
-
 // AdviseWaiver returns a sentence that says how an app can run without the files on its lost data node. names is a
 // result of ListNames.
 func AdviseWaiver(names []string) string {

@@ -203,6 +203,12 @@ type DataEvent struct {
 	Code     int           `json:"code,omitempty" xmlrpc:"code,omitempty"`
 }
 
+// ExplainStickiness says that a written file keeps an app on a node, and how to end that.
+func ExplainStickiness(app, node, file string) string {
+	return fmt.Sprintf("%s is sticky because it has written %s, so it waits for %s instead of failing over; "+
+		"if you can afford to lose such files, list them in disposable, and deploy", app, file, node)
+}
+
 // ExplainNoSpread says why the replicas of a sticky app share its data node, and how to spread them.
 func ExplainNoSpread(app, node string) string {
 	return fmt.Sprintf("all replicas of %s stay on %s, because the app is sticky and its data is there. "+

@@ -9,7 +9,7 @@ type Cause struct {
 	// the Cause.
 	ClaimID  string `json:"claim_id"`
 	Revision int64  `json:"revision"`
-	// Example is the absolute path of one of the files. It is "" if the app is now sticky for another reason, or if the
+	// Example is the printable path of one of the files. It is "" if the app is now sticky for another reason, or if the
 	// data node cannot list the files.
 	Example string `json:"example,omitempty"`
 	// Names has the result of survey.ListNames, separated by NUL. It is one string so that marks are comparable.

@@ -127,7 +127,7 @@ func (c *claimer) claimIfNeeded(ctx context.Context, app config.App) error {
 func (c *claimer) describeCause(app config.App, files []survey.Finding) sticky.Cause {
 	declaresData := len(app.StateDirectories) > 0 || len(c.rollouts.ListLastingShared(app)) > 0
 	cause := sticky.Cause{
-		Example: files[0].Path,
+		Example: survey.Printable(files[0].Path),
 		HasData: declaresData || slices.ContainsFunc(files, survey.Finding.IsData),
 	}
 	cause.SetNames(survey.ListNames(files))

@@ -163,6 +163,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/rollout/old-page":   {request: "POST /cluster/rollout/old-page", isForPeers: true},
 	"/cluster/rollout/page":       {request: "POST /cluster/rollout/page", isForPeers: true},
 	"/cluster/rollout/processes":  {request: "POST /cluster/rollout/processes", isForPeers: true},
+	"/cluster/rollout/site":       {request: "POST /cluster/rollout/site", isForPeers: true},
 	"/cluster/rollout/counts":     {request: "POST /cluster/rollout/counts", isForPeers: true},
 	"/cluster/rollout/failed":     {request: "POST /cluster/rollout/failed", isForPeers: true},
 	"/cluster/rollout/kept":       {request: "POST /cluster/rollout/kept", isForPeers: true},

@@ -4,7 +4,10 @@
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../client.bash"
 port=29700
-for n in 1 2; do host $n; boot $n; done
+for n in 1 2; do
+	host $n
+	boot $n
+done
 enrol 1 cluster init --name n1
 svj=$(string svj "$said")
 log_in "$(string svc "$said")"
