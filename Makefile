@@ -31,7 +31,7 @@ RACE = -race -tags netgo,osusergo
 # These tests take minutes under the race detector because of their bulk data. Only make nightly runs them with it.
 BULK_TESTS = ^Test(LongLines|MaxRead)$$
 race: build race-build
-	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
+	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(ONE_THREAD) $(TEST_FLAGS) -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
 		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)
 	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
 

@@ -21,7 +21,7 @@ long:
 
 # The simulations are short, because the race detector slows them tenfold.
 race:
-	CGO_ENABLED=1 $(RUN_TESTS) -- -race -short -timeout 60m ./...
+	CGO_ENABLED=1 $(RUN_TESTS) -- -race $(ONE_THREAD) -short -timeout 60m ./...
 
 sim:
 	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestOrdinary|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -nodes $(NODES) -v
