@@ -218,11 +218,11 @@ func (l *loader) programReader() *programReader {
 	return l.reader
 }
 
-// programReaders spares the code that handles a single spec from building the option tables, which cost more than
-// the spec.
+// programReaders is a pool of readers for code that handles a single spec. Building a reader's option tables costs more
+// than building the spec.
 var programReaders = sync.Pool{New: func() any { return new(loader).programReader() }}
 
-// release returns a reader that has read a section to programReaders.
+// release clears the section that r has read, and returns r to programReaders.
 func (r *programReader) release() {
 	r.programSpec = r.defaults
 	r.section = *blankSection()

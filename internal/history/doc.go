@@ -7,7 +7,8 @@
 //   - Record IDs increase by one, also across restarts.
 //   - The total size of the files is bounded. Process changes get one half and all other records get the other
 //     half, so that a flapping program cannot evict user actions.
-//   - A burst keeps that bound. Its newest records are stored, and followers get the others from memory.
+//   - That bound also holds during a burst. The files keep the newest records, and followers (see [Query]) get
+//     the older ones from memory.
 //   - Unreadable lines are skipped. If there is no disk or writes fail, the newest records stay in memory, so
 //     the
 //     log never prevents the daemon from working.

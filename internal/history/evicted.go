@@ -13,12 +13,12 @@ import (
 const (
 	// followerGrace is how far a follower, such as a notification, may lag behind a burst and still get all its records.
 	followerGrace = 10 * time.Second
-	// maxEvictedBytes bounds the memory that a partition spends on that.
+	// maxEvictedBytes limits the memory that each partition uses for evicted lines.
 	maxEvictedBytes = 4 << 20
 )
 
-// evictedLines keeps in memory the lines that the size limit has displaced within followerGrace of their writing. It is
-// safe for concurrent use.
+// evictedLines keeps recent lines in memory after the size limit has pushed them out of the files, so that followers
+// can still read them. It drops all lines followerGrace after the last call of add. It is safe for concurrent use.
 type evictedLines struct {
 	mu sync.Mutex
 	// lines is in order of age, oldest first. Its elements are never modified.
@@ -26,7 +26,7 @@ type evictedLines struct {
 	expiry *time.Timer
 }
 
-// add keeps lines that are newer than all that it has.
+// add appends lines, which must be newer than the lines in e. It drops the oldest lines beyond maxEvictedBytes.
 func (e *evictedLines) add(lines [][]byte) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -41,7 +41,7 @@ func (e *evictedLines) add(lines [][]byte) {
 
 // addFile keeps the lines of a file that is about to be removed.
 func (e *evictedLines) addFile(path string) {
-	data, _ := os.ReadFile(path) // Followers could not have read such a file either.
+	data, _ := os.ReadFile(path) // If the file is unreadable, followers could not have read it either.
 	e.add(slices.Collect(bytes.Lines(data)))
 }
 
@@ -55,8 +55,8 @@ func (e *evictedLines) clear() {
 	}
 }
 
-// after returns the stored records and then the older evicted ones, newest first. It looks at the evicted lines last,
-// so it also finds the files that are removed while it reads.
+// after returns the stored records and then the older evicted ones, newest first. It reads the evicted lines last, so
+// it also finds the records of files that are removed during the iteration.
 func (e *evictedLines) after(stored iter.Seq[Record]) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		oldest := math.MaxInt

@@ -249,14 +249,14 @@ func (f *files) append(records []Record) (failed error) {
 	return failed
 }
 
-// appendTo writes a batch to a partition, in as many files as it fills. It makes room before each write, so that the
-// partition exceeds its limit only if the newest record does.
+// appendTo writes a batch to a partition, and starts a new file whenever the last one is full. It removes old files
+// before each write, so the partition exceeds its limit only if the newest file ends with a very large record.
 func (f *files) appendTo(p *partition, b batch) (err error) {
 	if f.dir == "" || len(b.lines) == 0 {
 		return p.last.Append(b.lines...)
 	}
 	if n := countExcess(b.lines, p.maxBytes); n > 0 {
-		// The batch displaces all files, and its own oldest lines, which are therefore never written.
+		// The batch alone exceeds the limit. All existing files are removed, and its oldest lines are never written.
 		var excess [][]byte
 		excess, b = b.cut(n)
 		f.startFile(p, b.ids[0])

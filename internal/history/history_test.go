@@ -213,7 +213,7 @@ func TestFollowerMissesNothingOfABurst(t *testing.T) {
 }
 
 func TestFollowerKeepsUpWithAWriter(t *testing.T) {
-	// The clock of the bubble stands still, so that no record expires on a slow machine.
+	// The synctest clock does not advance here, so no record expires on a slow machine.
 	synctest.Test(t, func(t *testing.T) {
 		const total = 2000
 		l := open(t, t.TempDir(), Limits{Bytes: 64 << 10})

@@ -13,8 +13,9 @@ import (
 type Query struct {
 	// Limit restricts the result to this many of the newest matching records. Zero means no limit.
 	Limit int
-	// After selects only records with a greater ID. If it is set, the query is that of a follower, which also gets the
-	// records that a burst has just displaced from the files.
+	// After selects only records with a greater ID. A query with a positive After comes from a follower, which is a
+	// reader that continues where it left off. A follower also gets the records that a burst has just pushed out of
+	// the files.
 	After int
 	// Since excludes earlier records. The zero value means no lower bound.
 	Since time.Time
@@ -67,7 +68,8 @@ func (l *Log) Backward(q Query) iter.Seq[Record] {
 				return
 			}
 			newest.advance()
-			// The next batch may be written in some partitions only. A follower would move past its other records.
+			// Newer records may belong to a batch that only some partitions have written so far. A follower that got
+			// one of them would skip the rest of that batch in its next query.
 			if isFollower && r.ID > written {
 				continue
 			}

@@ -17,7 +17,7 @@ type Predecessor struct {
 // An Exit describes how a new child has ended by itself.
 type Exit struct {
 	IsExpected, WillRestart bool
-	// HasDomain is true if the program has visitors, who would notice each exit.
+	// HasDomain is true if the program serves a domain. Its visitors would notice each exit.
 	HasDomain bool
 	Lifetime  time.Duration
 }

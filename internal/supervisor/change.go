@@ -125,8 +125,8 @@ func (s *Supervisor) changesOf(cfg *config.Config, wanted func(group string) boo
 }
 
 // snapshotGroups returns the wanted active groups, and the result of replicasWithSuccessor for each of the configured
-// groups. Both are from the same instant, so that the removal of a replica does not appear as a change. It calls wanted
-// with mu held.
+// groups. It reads both under one hold of mu, so that the removal of a replica does not appear as a change. It calls
+// wanted with mu held.
 func (s *Supervisor) snapshotGroups(
 	wanted func(group string) bool, configured []config.Group,
 ) (active []config.Group, replicas [][]*proc) {

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 )
 
-// allocsUnderLock returns the number of allocations that f makes while it holds mu. The world must be at rest.
+// allocsUnderLock returns the number of allocations that f makes while it holds mu. Nothing else may use mu meanwhile.
 func (w *replicaWorld) allocsUnderLock(f func()) (allocs uint64) {
 	synctest.Wait()
 	defer func(mu lock) { w.mu = mu }(w.mu)

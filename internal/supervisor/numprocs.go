@@ -48,8 +48,8 @@ const orphanTimeout = 5 * time.Second
 // errReloaded means that setNumprocs has changed nothing, because another request has replaced the configuration.
 var errReloaded = errors.New("the configuration was replaced meanwhile")
 
-// setNumprocsAfterOrphans calls setNumprocs, and tries again after errReloaded and whenever an orphan that was in the
-// way has stopped.
+// setNumprocsAfterOrphans calls setNumprocs. It tries again if the result is errReloaded, and whenever an orphan that
+// was in the way has stopped.
 func (s *Supervisor) setNumprocsAfterOrphans(
 	ctx context.Context, program string, n int,
 ) (fresh []*proc, obsolete []process.Namespec, err error) {
@@ -75,7 +75,7 @@ func (s *Supervisor) setNumprocs(
 	ctx context.Context, program string, n int,
 ) (fresh []*proc, obsolete []process.Namespec, err error) {
 	before := s.Loaded()
-	cfg, invalid := before.WithNumprocs(program, n) // This builds the specs of all programs, so mu is not held yet.
+	cfg, invalid := before.WithNumprocs(program, n) // Building all specs is too slow to do with mu held.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.State() != Running {

@@ -56,8 +56,8 @@ func (s *Supervisor) Revision() Revision {
 	return Revision{groups: s.current.Load(), changes: s.shared.Changes()}
 }
 
-// ConfigRevision returns a number that rises with each attempt to read the configuration again, and with each addition,
-// removal or update of a group or change of its numprocs. Starts, exits and the placement of replicas do not change it.
+// ConfigRevision returns a number that rises with each attempt to reread the configuration. It also rises when a group
+// is added, removed or updated, and when numprocs changes. Starts, exits and the placement of replicas do not change it.
 func (s *Supervisor) ConfigRevision() uint64 { return s.configRevision.Load() }
 
 // Counted is a process with the counters that have accumulated since it became active.

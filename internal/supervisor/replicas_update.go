@@ -58,8 +58,9 @@ func replicasWithSuccessor(cfg config.Group, g *group) (replicas []*proc) {
 	return replicas
 }
 
-// withSuccessors is withHeldReplicas for a result of replicasWithSuccessor. Each spec that successors lacks costs about
-// as much as reading a section, so the first call for a configuration should not hold mu.
+// withSuccessors is like withHeldReplicas, but takes the result of replicasWithSuccessor instead of a group. It builds
+// each spec that is not yet in successors, which costs about as much as reading a section. The first call for a
+// configuration should therefore be made without holding mu.
 func withSuccessors(cfg config.Group, replicas []*proc, successors map[*proc]*process.Spec) (config.Group, error) {
 	if len(cfg.Replicated) == 0 {
 		return cfg, nil

@@ -203,7 +203,8 @@ type DataEvent struct {
 	Code     int           `json:"code,omitempty" xmlrpc:"code,omitempty"`
 }
 
-// ExplainStickiness says that a written file keeps an app on a node, and how to end that.
+// ExplainStickiness returns a message that says which file keeps an app on its node, and how to allow failover again.
+// The caller must make file printable.
 func ExplainStickiness(app, node, file string) string {
 	return fmt.Sprintf("%s is sticky because it has written %s, so it waits for %s instead of failing over; "+
 		"if you can afford to lose such files, list them in disposable, and deploy", app, file, node)

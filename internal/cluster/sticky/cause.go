@@ -9,8 +9,8 @@ type Cause struct {
 	// the Cause.
 	ClaimID  string `json:"claim_id"`
 	Revision int64  `json:"revision"`
-	// Example is the printable path of one of the files. It is "" if the app is now sticky for another reason, or if the
-	// data node cannot list the files.
+	// Example is the absolute path of one of the files, quoted by survey.Printable if necessary. It is "" if the app is
+	// now sticky for another reason, or if the data node cannot list the files.
 	Example string `json:"example,omitempty"`
 	// Names has the result of survey.ListNames, separated by NUL. It is one string so that marks are comparable.
 	Names string `json:"names,omitempty"`

@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 
-// fixedView is a scheduler that has only a view.
+// fixedView is a scheduler that implements only View.
 type fixedView struct {
 	clusternode.Scheduler
 	view *cluster.View

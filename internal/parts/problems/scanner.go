@@ -63,7 +63,7 @@ const (
 type check struct {
 	cost cost
 	find func(context.Context) []doctor.Problem
-	// inputs returns the current inputs of the check. If it is nil, every record of the history outdates the result.
+	// inputs returns the current inputs of the check. If it is nil, any new history record makes the result outdated.
 	inputs func() inputs
 }
 

@@ -52,7 +52,7 @@ type Actor struct {
 	logs logs
 	// resumedStreams has the bit 1<<Stream set for each stream whose log was busy and accepts output again.
 	resumedStreams atomic.Uint32
-	// copying is the copier whose chunk finishCopy has yet to complete, or nil.
+	// copying is the copier that read a chunk in the previous job, or nil. finishCopy completes that chunk.
 	copying *copier
 	// session holds the latest child and its pipes, even after the child has exited. It may be nil.
 	session *session

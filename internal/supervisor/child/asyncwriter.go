@@ -21,7 +21,8 @@ type asyncWriter struct {
 	pending []byte
 	// idle is closed when all pending output has been written. It is nil while nothing is pending.
 	idle chan struct{}
-	// isUnnoticed is true during a reserved write that has not held up the actor, which then needs no onDrained.
+	// isUnnoticed is true from reserve until the actor's next job. The actor has not seen the writer busy during that
+	// time, so a write that ends then does not call onDrained.
 	isUnnoticed bool
 }
 
@@ -49,7 +50,7 @@ func (s *asyncWriter) writeReserved(data []byte) {
 	s.run()
 }
 
-// requestOnDrained makes a reserved write end with a call of onDrained, unless it has ended already.
+// requestOnDrained makes the writer call onDrained when the reserved write ends, unless that write has already ended.
 func (s *asyncWriter) requestOnDrained() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

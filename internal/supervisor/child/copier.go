@@ -15,13 +15,13 @@ const (
 	busyInterval = 2 * time.Second
 	// maxCopiers is how many copiers may exist at a time. Each costs a goroutine and a descriptor.
 	maxCopiers = 64
-	// maxUnbuffered is the size of the largest chunk that a copier writes to a log that waits for a reader.
+	// maxUnbuffered is the size in bytes of the largest chunk that a copier writes to a pipe, a terminal or syslog.
 	maxUnbuffered = 4 << 10
 )
 
 // A copier moves the output of a busy pipe to its log on one goroutine, which waits for the pipe, reads it and writes
-// the log. Without a copier, each chunk wakes the poller, the actor and a writer, which takes much of the CPU time of a
-// line. A copier is only a shortcut: the actor can take the pipe back in any job.
+// the log. Without a copier, each chunk wakes the poller, the actor and a writer, and those wake-ups are much of the CPU
+// cost of a log line. A copier is only an optimization: the actor can take the pipe back in any job.
 //
 // Invariants:
 //
@@ -38,16 +38,17 @@ type copier struct {
 	pipe *os.File
 	// review calls stopIfIdle.
 	review *time.Timer
-	// chunk is the output that the copier's last job has read. It is zero if that job left nothing to write.
+	// chunk is the output that the last call of readChunk left for the copier to write. It is zero if there was none.
 	chunk copiedChunk
-	// converted is a buffer for text that differs from what was read.
+	// converted holds a copy of the text if log_format or strip_ansi applies, because the actor reuses their buffers.
 	converted []byte
 }
 
 // copiedChunk is a chunk of output on its way through a copier.
 type copiedChunk struct {
 	buffer readBuffer
-	// text goes to the log. The actor does not touch its memory, because the write may outlast the actor's wait.
+	// text is what the copier writes to the log. The actor must not reuse its memory, because the write may still be
+	// in progress after the actor has stopped waiting for it.
 	text []byte
 	// data and stamp are the arguments for output.announce.
 	data   []byte
@@ -56,16 +57,18 @@ type copiedChunk struct {
 	readAt time.Time
 }
 
-// canUseCopier reports whether a chunk of the stream needs nothing but one write and then Hooks.Log.
+// canUseCopier reports whether the stream belongs to the actor's current, running child, and each chunk needs only
+// one write followed by a call of Hooks.Log.
 func (o *output) canUseCopier() bool {
 	a := o.actor
 	return o.session == a.session && !o.session.hasExited && len(o.log.targets) == 1 && o.capture == nil &&
 		a.cfg.Hooks.Raw == nil && a.lineCheck == nil
 }
 
-// needsBuffering reports whether a chunk belongs to a burst for a log that waits for a reader. The actor buffers such a
-// burst in an asyncWriter. A copier would wait for the reader instead, and a program that does not wait at a full pipe
-// would lose lines. followsChunk is true if the pipe has not been empty since the previous chunk.
+// needsBuffering reports whether a chunk is part of a burst to a log that may block, such as a pipe. The actor buffers
+// such a burst in an asyncWriter. A copier would wait for the log's reader instead, so the child's pipe could fill up,
+// and a program that writes without blocking could lose lines. followsChunk is true if the copier's previous read
+// also returned a chunk.
 func (o *output) needsBuffering(size int, followsChunk bool) bool {
 	return o.log.targets[0].async != nil && (size > maxUnbuffered || followsChunk)
 }
@@ -104,7 +107,7 @@ func (o *output) startCopierIfBusy() {
 	go c.run()
 }
 
-// stopCopiers ends the copiers of a session, which is about to drain, close or hand over its pipes.
+// stopCopiers stops the copiers of a session. The session calls it before it drains, closes or hands over its pipes.
 func (s *session) stopCopiers() {
 	for _, out := range s.outputs {
 		if out != nil {
@@ -125,8 +128,8 @@ func (o *output) stopCopier() {
 	c.child.reclaim(o.stream, c.pipe)
 }
 
-// finishCopy completes the chunk that a copier has read in the previous job, if there is one. It waits for the write
-// as the actor does for its own writes, and then announces the output.
+// finishCopy completes the chunk that a copier read in the previous job, if there is one. If the log is a regular file,
+// finishCopy waits for the write until diskTimeout after the read. It then passes the chunk to output.announce.
 func (a *Actor) finishCopy() {
 	c := a.copying
 	if c == nil {
@@ -138,7 +141,7 @@ func (a *Actor) finishCopy() {
 	c.out.announce(c.chunk.data, c.chunk.stamp)
 }
 
-// errCopierStopped is the result of a job of a copier that the actor has stopped.
+// errCopierStopped is returned by copier.call after the actor has stopped the copier.
 var errCopierStopped = errors.New("the copier was stopped")
 
 // call runs f as a mailbox job, unless the copier has been stopped.
@@ -155,14 +158,14 @@ func (c *copier) call(f func()) error {
 // run is the copier's goroutine.
 func (c *copier) run() {
 	if conn, err := c.pipe.SyscallConn(); err == nil {
-		// Every error means that the actor reads the pipe from now on.
+		// After any error, the copier ends and the actor reads the pipe again.
 		_ = conn.Read(func(uintptr) (isDone bool) { return c.copyAvailable() != nil })
 	}
 	c.child.closeLent(c.pipe)
 	_ = c.call(c.handBack)
 }
 
-// copyAvailable copies chunks until the copier has to wait for the pipe.
+// copyAvailable copies chunks until readChunk has none to write. It returns an error if the copier must end.
 func (c *copier) copyAvailable() error {
 	for {
 		var hasChunk bool
@@ -182,7 +185,8 @@ func (c *copier) readChunk() bool {
 	c.chunk.buffer.release()
 	c.chunk = copiedChunk{}
 
-	// The mailbox prefers jobs to I/O, so those of copiers would otherwise keep exits and input waiting.
+	// The mailbox runs jobs before handleIO, so a steady stream of copier jobs would delay exits and input. This job
+	// therefore calls handleIO itself. It first clears the bit of its own stream, which it reads below.
 	s.pendingIO.And(^uint32(1 << o.stream))
 	o.actor.handleIO()
 	if o.copier != c || o.log.isBusy() {
@@ -233,7 +237,8 @@ func (c *copier) reserve(data []byte, buffer readBuffer) {
 	o.actor.copying = c
 }
 
-// stopIfIdle hands the pipe back if it is no longer busy. As a job, it also ends the wait for a write that hangs.
+// stopIfIdle hands the pipe back if it is no longer busy. Like every job, it runs after finishCopy, so the actor
+// notices a hung write even if no other job arrives.
 func (c *copier) stopIfIdle() {
 	wasBusy := c.out.endBusyInterval()
 	if !wasBusy {

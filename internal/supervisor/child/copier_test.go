@@ -44,7 +44,7 @@ func (b *bench) makeBusy() (sent string) {
 	return sent
 }
 
-// A pipe has a copier only while it is busy. Throughout, a chunk is in the file before the hook gets it.
+// A pipe has a copier only while it is busy. With or without a copier, each chunk is in the file before the hook gets it.
 func TestCopierComesAndGoes(t *testing.T) {
 	var hooked syncBuffer
 	b := newBench(t, func(c *Config) {
@@ -78,7 +78,8 @@ func (d *gatedDisk) WriteLog(f *os.File, data []byte) (int, error) {
 	return f.Write(data)
 }
 
-// A disk that hangs under a copier keeps neither the hook nor the exit waiting, and gets all lines afterwards.
+// If the disk hangs during a copier's write, the actor still calls the hook and handles the exit. The log gets all
+// lines once the disk recovers.
 func TestCopierOnHungDisk(t *testing.T) {
 	disk := &gatedDisk{System: realSystem()}
 	var hooked syncBuffer

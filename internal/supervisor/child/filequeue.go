@@ -62,7 +62,8 @@ func (q *fileQueue) submit(op fileOp) {
 	}
 }
 
-// reserve marks an empty queue as running until writeReserved returns. The actor must call await before submit.
+// reserve marks an empty queue as running until writeReserved returns. After reserve, the actor must call await before
+// it calls submit.
 func (q *fileQueue) reserve() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -75,7 +76,7 @@ func (q *fileQueue) writeReserved(data []byte, pid int) {
 	q.run()
 }
 
-// await waits until the queue is empty, and makes it a backlog if the timeout expires first.
+// await waits until the queue is empty. If the timeout expires first, the queue becomes a backlog.
 func (q *fileQueue) await(timeout time.Duration) {
 	q.mu.Lock()
 	if !q.isRunning {

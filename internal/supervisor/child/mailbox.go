@@ -14,7 +14,8 @@ type mailbox struct {
 	owner interface {
 		// handleIO processes the pending output and exits of children.
 		handleIO()
-		// finishCopy is called before every job, handleIO and shutdown. It completes what the last job has left open.
+		// finishCopy completes the chunk that a copier read in the previous job. The mailbox calls it before every job,
+		// and before handleIO and shutdown.
 		finishCopy()
 		// shutdown releases all resources after the mailbox was closed.
 		shutdown()

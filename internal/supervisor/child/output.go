@@ -38,7 +38,7 @@ type output struct {
 
 	// copier is nil unless the pipe is busy.
 	copier *copier
-	// chunks is the number of chunks since countedSince that make the pipe count as busy.
+	// chunks is the number of chunks that countChunk has counted since countedSince.
 	chunks       int
 	countedSince time.Time
 }
@@ -74,7 +74,7 @@ func (o *output) consume(data []byte) {
 	o.write(data)
 }
 
-// inspect shows a chunk to everything that needs the output exactly as it was read.
+// inspect passes a chunk, exactly as it was read, to the read counters, Hooks.Raw, the line check and the tail.
 func (o *output) inspect(data []byte) {
 	o.countRead(len(data))
 	o.countChunk(len(data))
@@ -115,8 +115,8 @@ func (o *output) write(data []byte) {
 	o.announce(data, stamp)
 }
 
-// convert applies strip_ansi to a chunk, and puts the formatted lines that it completes into o.text. Both are valid
-// until the next call. See Hooks.Log for stamp.
+// convert applies strip_ansi to a chunk and returns the result. It puts the formatted lines that the chunk completes
+// into o.text. The result and o.text are valid until the next call. See Hooks.Log for stamp.
 func (o *output) convert(data []byte) (_ []byte, stamp time.Time) {
 	if o.ansi != nil {
 		data = o.ansi.strip(data)
@@ -131,7 +131,7 @@ func (o *output) convert(data []byte) (_ []byte, stamp time.Time) {
 	return data, stamp
 }
 
-// announce passes output that was written to the log on to the debug log and Hooks.Log.
+// announce passes a chunk to the debug log and to Hooks.Log. It is called after the chunk has gone to the stream's log.
 func (o *output) announce(data []byte, stamp time.Time) {
 	if len(data) == 0 {
 		return

@@ -138,7 +138,7 @@ type osChild struct {
 	polled [3]bool
 	// wide marks the enlarged pipes, and hasWideReads those of them that are read with a large buffer.
 	wide, hasWideReads [3]bool
-	// isLent marks the pipes for which a copier waits instead of the poller.
+	// isLent marks the pipes that a copier watches. The poller does not watch them.
 	isLent [3]bool
 	// foreign is set if the process was adopted from a killed daemon and so is not a child of this one.
 	foreign *foreignProcess
@@ -224,9 +224,9 @@ func (c *osChild) watch(stream Stream, events uint32) error {
 	return c.system.poller.add(fd, events, func() { c.sink.Ready(stream) })
 }
 
-// lend returns a duplicate of a stream's pipe, for which a goroutine can wait in the Go runtime's poller until reclaim
-// is called. That goroutine must then call closeLent. lend returns nil if maxCopiers pipes are lent, or if no descriptor
-// is free.
+// lend returns a duplicate of a stream's pipe. A goroutine can wait for the duplicate in the Go runtime's poller until
+// reclaim is called, and must then call closeLent. lend returns nil if maxCopiers pipes are already lent, or if no
+// descriptor is free.
 func (c *osChild) lend(stream Stream) *os.File {
 	if c.system.lentPipeCount.Add(1) > maxCopiers {
 		c.system.lentPipeCount.Add(-1)
@@ -241,13 +241,14 @@ func (c *osChild) lend(stream Stream) *os.File {
 	return os.NewFile(uintptr(fd), stream.String())
 }
 
-// reclaim ends the waits for a lent pipe. It does not close the pipe, because Close waits for the reader.
+// reclaim interrupts the goroutine that waits for a lent pipe. It does not close the pipe, because Close would block
+// until that goroutine has returned from its read.
 func (c *osChild) reclaim(stream Stream, pipe *os.File) {
 	c.isLent[stream] = false
-	_ = pipe.SetReadDeadline(time.Now()) // After an error, no goroutine waits for the pipe.
+	_ = pipe.SetReadDeadline(time.Now()) // This fails only if no goroutine can be waiting for the pipe.
 }
 
-// closeLent closes a result of lend. Any goroutine may call it.
+// closeLent closes a pipe that lend has returned. Any goroutine may call it.
 func (c *osChild) closeLent(pipe *os.File) {
 	pipe.Close()
 	c.system.lentPipeCount.Add(-1)

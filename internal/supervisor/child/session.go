@@ -116,8 +116,8 @@ func (s *session) pump() (ended bool) {
 	return pending&exitBit != 0
 }
 
-// readStreams reads each stream whose bit 1<<Stream is set, unless its log is busy. Stdout comes first, so that an error
-// follows the output that has preceded it.
+// readStreams reads each stream whose bit 1<<Stream is set, unless its log is busy. It reads stdout first, so that an
+// error message is logged after the output that the child wrote before it.
 func (s *session) readStreams(bits uint32) {
 	if out := s.outputs[Stdout]; bits&(1<<Stderr) != 0 && out != nil && out.copier != nil {
 		bits |= 1 << Stdout // The poller does not report a pipe that has a copier.
@@ -129,7 +129,8 @@ func (s *session) readStreams(bits uint32) {
 	}
 }
 
-// readTurn reads about turnBudget bytes at most from a stream, and arranges for the rest to be read later.
+// readTurn reads up to about turnBudget bytes from a stream, and arranges for the rest to be read later. It starts a
+// copier if the pipe is busy.
 func (s *session) readTurn(stream Stream) {
 	more := s.read(stream, turnBudget)
 	if more {

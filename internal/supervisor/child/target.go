@@ -34,7 +34,7 @@ type target struct {
 	counters *traffic
 }
 
-// selectText returns the form of a chunk that the target takes.
+// selectText returns the raw or the formatted text of a chunk, whichever the target writes.
 func (t *target) selectText(raw, formatted []byte) []byte {
 	if t.formatted {
 		return formatted
@@ -75,7 +75,7 @@ func (t *target) reserve(data []byte, pid int) {
 	}
 }
 
-// writeReserved takes the arguments of reserve. It blocks as long as the log does.
+// writeReserved performs the reserved write. It must get the same arguments as reserve, and blocks if the log blocks.
 func (t *target) writeReserved(data []byte, pid int) {
 	switch {
 	case len(data) == 0:
@@ -86,8 +86,8 @@ func (t *target) writeReserved(data []byte, pid int) {
 	}
 }
 
-// awaitReserved waits for the reserved write if the target is a regular file. If the write has not ended by then, the
-// target is busy, and calls resumeReading later.
+// awaitReserved waits up to timeout for the reserved write to a regular file. It does not wait for other targets. If
+// the write is still in progress when awaitReserved returns, the target is busy, and calls resumeReading later.
 func (t *target) awaitReserved(timeout time.Duration) {
 	if t.queue != nil {
 		t.queue.await(timeout)

@@ -3,7 +3,7 @@
 # Neither "logs -f" nor the files should miss or repeat a line.
 # race
 . "$(dirname "$0")/../lib.bash"
-# Each run continues the numbers of the last one.
+# After a restart, the program continues counting where it stopped.
 cat >"$d/count.py" <<'X'
 import os, pathlib, signal, sys
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
