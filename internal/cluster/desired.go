@@ -60,14 +60,7 @@ func (c *Core) isStoppedAsWhole(app *application) bool {
 	return slices.ContainsFunc(app.procs, c.isStoppedByUser) && !slices.ContainsFunc(app.procs, wantsRun)
 }
 
-func (p *proc) isJob() bool {
-	for _, info := range p.infos {
-		if info.Job {
-			return true
-		}
-	}
-	return false
-}
+func (p *proc) isJob() bool { return p.jobInfos > 0 }
 
 func (p *proc) isEnabledOn(n *node) bool { return p.infos[n] != nil && !p.infos[n].Disabled }
 

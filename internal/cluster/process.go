@@ -41,6 +41,8 @@ type proc struct {
 	ns    process.Namespec
 	rules rules.Program
 	infos map[*node]*ProcessInfo
+	// jobInfos counts the infos that describe a scheduled job, so that isJob need not visit every node.
+	jobInfos int
 	// isReplica is true if the node that has last reported the process runs it as a replica.
 	isReplica bool
 	// assigned is the node that a # or @ in the identifiers rule gave to this process. It is nil if the process
@@ -208,6 +210,9 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 		if old.crashed() {
 			n.crashes--
 		}
+		if old.Job {
+			p.jobInfos--
+		}
 	}
 	if info == nil {
 		delete(p.infos, n)
@@ -216,6 +221,9 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 		n.checksum += info.checksum()
 		if info.crashed() {
 			n.crashes++
+		}
+		if info.Job {
+			p.jobInfos++
 		}
 	}
 	c.touchNode(n)

@@ -82,8 +82,16 @@ func (t *historyUpdate) markChanged(s *Sequence) {
 // closeSequences ends the sequences of applications that are neither starting nor stopping. An application also
 // looks idle between two stages of its sequence, so nothing is closed while a node has a job for it.
 func (t *historyUpdate) closeSequences() {
+	if len(t.open) == 0 {
+		return
+	}
+	isBusy, isKnown := listBusyApplications(t.view)
+	if !isKnown {
+		return
+	}
 	for _, name := range slices.Sorted(maps.Keys(t.open)) {
-		if sequenceKinds[withoutJobs(t.view.Application(name)).State] == "" && !t.hasJob(name) {
+		// isBusy comes first, because withoutJobs visits every node for every process.
+		if !isBusy[name] && sequenceKinds[withoutJobs(t.view.Application(name)).State] == "" {
 			t.closeSequence(t.open[name])
 		}
 	}
@@ -109,13 +117,22 @@ func (t *historyUpdate) closeSequence(s *openSequence) {
 	t.markChanged(s.Sequence)
 }
 
-// hasJob reports whether any node is starting or stopping an application. A node of an earlier release may not name its
-// applications, and any of its jobs then counts.
-func (t *historyUpdate) hasJob(application string) bool {
-	return slices.ContainsFunc(t.view.Instances, func(n *cluster.InstanceView) bool {
-		hasUnnamedJob := len(n.Modes.Jobs) == 0 && (n.Modes.Starting || n.Modes.Stopping)
-		return n.State == cluster.InstanceRunning && (hasUnnamedJob || slices.Contains(n.Modes.Jobs, application))
-	})
+// listBusyApplications returns the applications that any node is starting or stopping. isKnown is false while a node of
+// an earlier release has such work, because that node may not name its applications.
+func listBusyApplications(v *cluster.View) (isBusy map[string]bool, isKnown bool) {
+	isBusy = map[string]bool{}
+	for _, n := range v.Instances {
+		if n.State != cluster.InstanceRunning {
+			continue
+		}
+		if len(n.Modes.Jobs) == 0 && (n.Modes.Starting || n.Modes.Stopping) {
+			return nil, false
+		}
+		for _, application := range n.Modes.Jobs {
+			isBusy[application] = true
+		}
+	}
+	return isBusy, true
 }
 
 // beginSequence creates a sequence with one step for each process that takes part in the start or stop.
