@@ -1,9 +1,12 @@
 package formattest
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,24 +29,64 @@ type pin struct {
 	value any
 }
 
-// readPins returns the values in the present golden files of a format.
-func readPins(t *testing.T, format string) map[pin]bool {
+// A format is the set of golden files with one name in one package.
+type format struct{ folder, name string }
+
+// formatOf returns the format of a golden file. isGolden is false for any other file.
+func formatOf(file string) (f format, isGolden bool) {
+	folder, name, isGolden := strings.Cut(file, "/testdata/formats/")
+	name, _, _ = strings.Cut(name, ".")
+	return format{folder: folder, name: name}, isGolden
+}
+
+// readPins returns the values that the golden files of the releases have in this checkout.
+func readPins(t *testing.T) map[format]map[pin]bool {
 	t.Helper()
-	pins := map[pin]bool{}
-	files, _ := filepath.Glob(filepath.Join(repository, format) + ".*.json")
-	for _, file := range files {
-		if strings.HasSuffix(file, unreleasedSuffix) {
+	listing, err := runGit("ls-files", "--cached", "--others", "--exclude-standard")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pinsOf := map[format]map[pin]bool{}
+	for file := range strings.SplitSeq(string(listing), "\n") {
+		f, isGolden := formatOf(file)
+		if !isGolden || strings.HasSuffix(file, unreleasedSuffix) {
 			continue
 		}
-		golden, err := os.ReadFile(file)
+		golden, err := os.ReadFile(filepath.Join(repository, file))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // The file was deleted or moved, and Git has not been told yet.
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
+		if pinsOf[f] == nil {
+			pinsOf[f] = map[pin]bool{}
+		}
 		for path, value := range leaves(golden) {
-			pins[pin{path: path, value: value}] = true
+			pinsOf[f][pin{path: path, value: value}] = true
 		}
 	}
-	return pins
+	return pinsOf
+}
+
+// findLostPins returns the values of a released golden file that its format no longer has. A format may move to another
+// package, so the result comes from the best match among all formats with the file's name.
+func findLostPins(released []byte, name string, pinsOf map[format]map[pin]bool) []pin {
+	var all []pin
+	for path, value := range leaves(released) {
+		all = append(all, pin{path: path, value: value})
+	}
+	fewest := all
+	for f, present := range pinsOf {
+		if f.name != name {
+			continue
+		}
+		lost := slices.DeleteFunc(slices.Clone(all), func(p pin) bool { return present[p] })
+		if len(lost) < len(fewest) {
+			fewest = lost
+		}
+	}
+	return fewest
 }
 
 // TestReleasedValuesStayPinned checks that every path and value that a release has pinned is still in the golden files
@@ -54,28 +97,23 @@ func TestReleasedValuesStayPinned(t *testing.T) {
 	if err != nil {
 		t.Skip("needs the Git history")
 	}
-	pinsOf := map[string]map[pin]bool{}
+	pinsOf := readPins(t)
+	compared := 0
 	for file := range strings.SplitSeq(string(listing), "\n") {
-		folder, name := filepath.Split(file)
-		if !strings.HasSuffix(folder, "/testdata/formats/") {
+		f, isGolden := formatOf(file)
+		if !isGolden {
 			continue
 		}
-		name, _, _ = strings.Cut(name, ".")
-		format := folder + name
-		if pinsOf[format] == nil {
-			pinsOf[format] = readPins(t, format)
-		}
+		compared++
 		released, err := runGit("show", lastRelease+":"+file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for path, value := range leaves(released) {
-			if !pinsOf[format][pin{path: path, value: value}] {
-				t.Errorf("%s had %s = %v, which no golden file has now", file, path, value)
-			}
+		for _, lost := range findLostPins(released, f.name, pinsOf) {
+			t.Errorf("%s had %s = %v, which no golden file has now", file, lost.path, lost.value)
 		}
 	}
-	if len(pinsOf) == 0 {
+	if compared == 0 {
 		t.Errorf("commit %s has no golden files", lastRelease)
 	}
 }
