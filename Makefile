@@ -32,7 +32,8 @@ RACE = -race -tags netgo,osusergo
 BULK_TESTS = ^Test(LongLines|MaxRead)$$
 race: build race-build
 	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(ONE_THREAD) $(TEST_FLAGS) -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
-		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)
+		supervisor/logfile cluster/node cluster/node/gossip state/history/eventlog access/listener apps/ingress/proxy \
+		apps/appdata/snapshot/... apps/appdata apps/appdata/datadir apps/appdir)
 	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
 
 # Builds the daemon into bin/race/, with the race detector enabled.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/swaggest/swgui/v5/static"
 
-	"github.com/supvisors/supvisors/internal/listener/acceptencoding"
+	"github.com/supvisors/supvisors/internal/access/listener/acceptencoding"
 )
 
 // swaggerPage is the HTML page of Swagger UI. The swgui module's own page would link html/template into the

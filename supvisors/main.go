@@ -1,5 +1,5 @@
 package main
 
-import "github.com/supvisors/supvisors/internal/entrypoint"
+import "github.com/supvisors/supvisors/internal/cli/entrypoint"
 
 func main() { entrypoint.Main() }

@@ -3,7 +3,7 @@ package api
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
 // AppVersions gives access to the past versions of apps. The caller needs access to all programs of the app. The

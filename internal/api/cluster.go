@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/discovery"
-	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/cluster/discovery"
+	"github.com/supvisors/supvisors/internal/state/history"
+	"github.com/supvisors/supvisors/internal/state/history/crash"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
 )

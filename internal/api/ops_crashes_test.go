@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/state/history"
 )
 
 func TestCrashWindow(t *testing.T) {

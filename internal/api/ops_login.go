@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/login"
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/node/certs"
-	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
+	"github.com/supvisors/supvisors/internal/state/history/crash"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
 func TestPhaseOf(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config/envfile"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 

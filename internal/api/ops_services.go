@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/discovery"
+	"github.com/supvisors/supvisors/internal/cluster/discovery"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 

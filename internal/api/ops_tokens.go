@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/auth"
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/node/certs"
-	"github.com/supvisors/supvisors/internal/secret"
-	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/secret"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
+	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/rpc"
 )
 

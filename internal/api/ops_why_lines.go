@@ -7,7 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/state/history"
 )
 
 // whyKind classifies a line of an explanation. It decides where the line appears in the result of ops.why.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
-	"github.com/supvisors/supvisors/internal/safepath"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
 // knownProcesses maps the names of the cluster's processes to whether they are replicas.

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/auth"
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/auth"
-	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/login"
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 func TestOnlyASignalledShutdownExpires(t *testing.T) {

@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/legacy"
+	"github.com/supvisors/supvisors/internal/lib/legacy"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

@@ -15,14 +15,14 @@ import (
 // goroutines, locks, files and the network.
 var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps", "reflect", "slices", "strconv",
 	"strings", "time", "encoding/base64",
-	"github.com/supvisors/supvisors/internal/secret",
-	"github.com/supvisors/supvisors/internal/caller", "github.com/supvisors/supvisors/internal/process/dependency",
-	"github.com/supvisors/supvisors/internal/legacy",
+	"github.com/supvisors/supvisors/internal/lib/secret",
+	"github.com/supvisors/supvisors/internal/lib/caller", "github.com/supvisors/supvisors/internal/process/dependency",
+	"github.com/supvisors/supvisors/internal/lib/legacy",
 	"github.com/supvisors/supvisors/internal/cluster/settings",
 	"github.com/supvisors/supvisors/internal/cluster/identity",
 	"github.com/supvisors/supvisors/internal/cluster/sticky",
 	"github.com/supvisors/supvisors/internal/cluster/plan",
-	"github.com/supvisors/supvisors/internal/ingress/domain",
+	"github.com/supvisors/supvisors/internal/process/domain",
 	// A hybrid clock is a counter that the cores of one node share. It gets the time from its caller.
 	"github.com/supvisors/supvisors/internal/cluster/hlc",
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 func TestRelatePrograms(t *testing.T) {

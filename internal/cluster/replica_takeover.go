@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // A Takeover is a URL whose route changes in a new version: a different program or domain entry now serves it. The

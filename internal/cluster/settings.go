@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // Every node holds all settings. The node that receives a user's request publishes the new record. Each node then

@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // NodeShutdown describes the orderly shutdown or restart of one node. The node starts no more processes, stops

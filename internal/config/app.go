@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/gitignore"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // unset stands for an option or a variable that has no value.

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // CredentialVariables names the environment variables that the node's configuration uses as credentials. Apps get

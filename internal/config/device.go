@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/hostport"
+	"github.com/supvisors/supvisors/internal/lib/hostport"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

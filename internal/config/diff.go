@@ -8,8 +8,8 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Changes are the names of the groups that differ between two configurations.

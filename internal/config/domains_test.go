@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 const webSection = "[program:web]\ncommand=web\n"

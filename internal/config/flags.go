@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
 )
 
 // Flags are the options of the daemon's command line.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/hostport"
+	"github.com/supvisors/supvisors/internal/lib/hostport"
 )
 
 const ingressSection = "ingress"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // loader holds the state of one load of a configuration. It collects all problems instead of stopping at the

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 )
 
 // Site supplies facts about the local node that are not in the configuration files. Its methods receive a

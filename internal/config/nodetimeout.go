@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // These are the events that can trigger a notification.

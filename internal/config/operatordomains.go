@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // namesOfAdmin is the rule for domain. A name belongs to the whole app, so an entry may move to another program.

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // maxProcs limits numprocs, so that a typo cannot exhaust the memory.

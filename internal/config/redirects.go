@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 const redirectFromKey = "redirect_from"

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/hostport"
+	"github.com/supvisors/supvisors/internal/lib/hostport"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // readServices reads the service option. It must run after readSockets, because the first TCP socket supplies

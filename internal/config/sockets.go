@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/hostport"
+	"github.com/supvisors/supvisors/internal/lib/hostport"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

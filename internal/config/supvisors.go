@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rules"
 )
 

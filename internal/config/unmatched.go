@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
 // KnownNames holds the names that an entry in a list of processes or groups can match. Each entry is checked by

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
 )
 
 // DaemonFlags returns the flags of the daemon. A flag that overrides an option has the description of that option.

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // User is a [user:name] section, which defines an account that can log in at every listener.

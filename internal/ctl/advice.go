@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
 // An adviceLog records the events of the running command that call for a next step. Copies of the control share it.

@@ -10,7 +10,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/history/auditchain"
+	"github.com/supvisors/supvisors/internal/state/history/auditchain"
 )
 
 func validateAudit(in *invocation) *usageError {

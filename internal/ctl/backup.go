@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/archive/backupfile"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/state/backupfile"
 )
 
 func saveBackup(ctx context.Context, c *control, in *invocation) error {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 

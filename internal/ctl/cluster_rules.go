@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
 const (

@@ -1,6 +1,6 @@
 package ctl
 
-import "github.com/supvisors/supvisors/internal/runstream"
+import "github.com/supvisors/supvisors/internal/apps/runstream"
 
 // replicasTopic has the commands that show and change the number and the placement of replicas.
 var replicasTopic = topic{

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
 // printableCommit makes a commit from a result safe to print on a terminal. It returns the zero value for nil.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
-	"github.com/supvisors/supvisors/internal/cmdline/completion"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/completion"
 )
 
 // runCompletion implements "supervisorctl completion". With the name of a shell, it prints the completion

@@ -9,8 +9,8 @@ import (
 	"syscall"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/build"
 	"github.com/supvisors/supvisors/rpc"
 )
 

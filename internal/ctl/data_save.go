@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/appdata/snapshot/datafile"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/snapshot/datafile"
 )
 
 func saveData(ctx context.Context, c *control, in *invocation) error {

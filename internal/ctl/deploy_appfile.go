@@ -15,7 +15,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/rpc"

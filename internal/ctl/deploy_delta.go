@@ -11,8 +11,8 @@ import (
 	"net/url"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/archive"
-	"github.com/supvisors/supvisors/internal/archive/delta"
+	"github.com/supvisors/supvisors/internal/apps/archive"
+	"github.com/supvisors/supvisors/internal/apps/archive/delta"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/archive/delta"
+	"github.com/supvisors/supvisors/internal/apps/archive/delta"
 	"github.com/supvisors/supvisors/rpc"
 )
 

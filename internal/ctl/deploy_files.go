@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/archive"
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 	"github.com/supvisors/supvisors/internal/ctl/scaffold"
+	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
 func (u *upload) warnf(format string, args ...any) {

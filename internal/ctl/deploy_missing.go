@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
+	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
 // refuseLFSPointers returns an error that lists the given Git LFS pointers, or nil if there are none. alternative tells

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
 )
 
 // TestGetopt expects the results and error texts of Python's getopt for the options of supervisorctl.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 )
 
 // listWidth is the width of the lists that "help" prints.

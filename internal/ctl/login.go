@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
-	"github.com/supvisors/supvisors/internal/login"
 	"github.com/supvisors/supvisors/rpc"
 )
 

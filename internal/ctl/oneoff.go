@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/runstream"
 	"github.com/supvisors/supvisors/internal/ctl/remote"
-	"github.com/supvisors/supvisors/internal/runstream"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -7,10 +7,10 @@ import (
 	"os"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
 )
 
 // options holds the settings from the command line and from the [supervisorctl] section. The command line takes

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/access/login"
 )
 
 func newFakeWithPID() *fake {

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
 // A node that is cut off still takes commands, so the success of a command does not mean that all members know of it.

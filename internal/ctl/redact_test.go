@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/access/login"
 )
 
 func TestMayContainSecret(t *testing.T) {

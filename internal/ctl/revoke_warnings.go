@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/login"
 )
 
 // warnOfKeptSecrets says what a revoked node still has on its disk, and what to do about it.

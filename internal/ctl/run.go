@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/build"
-	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/build"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
 )
 
 // Main runs supervisorctl with the arguments and standard streams of the process, and returns the exit status.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/login"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
 )
 
 // equivalents lists our commands for the words of kamal, fly, heroku, docker, pm2 and systemctl, and for those of the

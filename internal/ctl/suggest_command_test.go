@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 )
 
 func TestEquivalentsAreValid(t *testing.T) {

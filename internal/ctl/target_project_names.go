@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
 // This file reads the names of the processes in a project's supervisord.conf. It cannot use config.Load, because the

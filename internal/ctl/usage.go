@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 )
 
 // usageError is a mistake in a command line. The command does not run.

@@ -3,7 +3,7 @@ package ctl
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/lib/build"
 )
 
 // TestVersion checks that "version --client" needs no server, and that "version" prints the server's version.

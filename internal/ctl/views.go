@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
 // This file fetches the data that package view lays out on a terminal.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/runstream"
+	"github.com/supvisors/supvisors/internal/apps/runstream"
 )
 
 const lacksCommand = ": this server lacks the command: it is Supervisor, too old, or not configured for it\n"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	clusterpart "github.com/supvisors/supvisors/internal/parts/cluster"
+	"github.com/supvisors/supvisors/internal/daemon/parts/clustering"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -33,7 +33,7 @@ func TestStateOfBefore(t *testing.T) {
 	strictly(text, &s)
 	var sup supervisor.Saved
 	strictly(s.parts["supervisor"], &sup)
-	var node clusterpart.SavedCluster
+	var node clustering.SavedCluster
 	strictly(s.parts["cluster"], &node)
 	own, err := json.Marshal(&savedState{})
 	if err != nil {

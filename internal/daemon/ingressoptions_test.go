@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 func TestRequireDomainOption(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/posix"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // statusInterval is the minimum time between two STATUS messages. Process states change rapidly during startup.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/lib/build"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 

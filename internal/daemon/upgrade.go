@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
-	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/lib/build"
 )
 
 // errUpgrading rejects an upgrade request while another one is still queued.

@@ -3,7 +3,7 @@ package process
 import (
 	"log/slog"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // SpawnErrNoLink classifies a start that failed because an address had no working interface.

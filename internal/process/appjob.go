@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // The job of an app keeps its Machine through deploys, which call SetNextSpec. The new schedule applies at once. All

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // Check describes a readiness or liveness probe (ready_check or alive_check).

@@ -4,7 +4,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // Event is an input of a Machine: a request, a report about the child process, the timer, or a changed setting.

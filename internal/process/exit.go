@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/posix"
 )
 
 // ExitText returns the exit code that clients see, which is -1 if a signal killed the process, and the text for

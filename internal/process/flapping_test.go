@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // crash makes the child exit after the given time, so that autorestart restarts it.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"unicode"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // Header is a header of an HTTP check. Its value may be a credential, so it is stored and masked like a variable.

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // Unhealthy describes a RUNNING process that fails a health check but is left running (see Spec.ActionFor). The

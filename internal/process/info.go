@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // Info is one consistent snapshot of a process, taken at a single moment. It is immutable.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/legacy"
+	"github.com/supvisors/supvisors/internal/lib/legacy"
 )
 
 // Earlier releases stored and sent texts without their kinds. This file derives the kinds from those texts. Its

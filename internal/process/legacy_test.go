@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // infoKinds holds the fields of Info that classify its human-readable messages.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 )
 
 // Lifecycle holds the program options that extend Supervisor's process lifecycle: health checks, dependencies,

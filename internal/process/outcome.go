@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // Result says what became of a due run of a job.

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // With overlap=allow, a job can have several runs. The oldest run is the child of the process, and the others are its

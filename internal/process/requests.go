@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // This file makes the stop of a replica with a domain wait for the requests that the ingress has sent to it.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 	_ "github.com/supvisors/supvisors/internal/testutil/storytest" // It declares -brief, which TestPlanted passes.
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/posix"
 )
 
 // Resources holds the CPU and memory options of a program, other than Spec.Limits. For nil and zero values, the

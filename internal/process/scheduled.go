@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // A schedule generates DoRun events by the wall clock. The transition table handles them like all other events.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // Autorestart says when an exited process is started again (Supervisor's autorestart option).

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // Phase says what a start waits for before the spawn, or what a stop waits for before the stop signal. A

@@ -3,7 +3,7 @@ package process
 import (
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // stopDelay returns how long a replica keeps serving after it has left its services by entering STOPPING. Load

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // Web holds the options with which the ingress serves a program. It is zero for a program without a domain.

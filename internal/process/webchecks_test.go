@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 func TestHeadersOf(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
 // damagedMark follows the original name of a file that was moved aside.

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
 // FormatVersion is the "version" field of the state files that this release writes. A file with a higher

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
 // migrationMarker is the name of the file that records the source directory of an unfinished migration. While

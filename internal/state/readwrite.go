@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
 // copiesDir is the subdirectory that holds a second copy of each state file. A copy has the latest content,

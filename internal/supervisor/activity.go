@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // These are the log levels of Supervisor that slog does not define.

@@ -9,10 +9,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
-	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 )

@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/listener"
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // maxPIDLength is an upper bound for the number of characters in a pid file.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // Jobs is the state of scheduled processes that persists across daemon restarts, keyed by namespec.

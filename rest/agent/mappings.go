@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // AttributeType is the kind of an [Attribute]. It determines which mappings are valid.

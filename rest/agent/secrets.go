@@ -1,6 +1,6 @@
 package agent
 
-import "github.com/supvisors/supvisors/internal/secret"
+import "github.com/supvisors/supvisors/internal/lib/secret"
 
 // masked replaces a value that the client may not see.
 const masked = "********"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )
 

@@ -26,13 +26,13 @@ race:
 sim:
 	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestOrdinary|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -nodes $(NODES) -v
 	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -v
-	$(GO) test ./internal/cluster/rollout ./internal/cluster/lease -count=1 -timeout 0 -run 'TestSimulation|TestRegressions' -seeds $(SEEDS) -first $(FIRST)
+	$(GO) test ./internal/apps/rollout ./internal/cluster/lease -count=1 -timeout 0 -run 'TestSimulation|TestRegressions' -seeds $(SEEDS) -first $(FIRST)
 
 sim-new:
 	$(MAKE) -f test/nightly/parts.mk sim FIRST=$$(date -u +%Y%m%d)000000
 
 planted:
-	PLANTED=1 $(GO) test ./internal/cluster/... ./internal/process ./internal/supervisor/nodetest -count=1 -timeout 0 -run TestPlanted -v
+	PLANTED=1 $(GO) test ./internal/cluster/... ./internal/apps/rollout ./internal/process ./internal/supervisor/nodetest -count=1 -timeout 0 -run TestPlanted -v
 
 fuzz:
 	GO=$(GO) test/nightly/fuzz/run $(TIME) $(FILES)

@@ -61,7 +61,7 @@ var versionPattern = regexp.MustCompile(`(?m)^const Version = "([^"]+)"`)
 // readVersion returns the version of the programs from their source. The daemon cannot be asked, because this tool
 // also runs on macOS.
 func readVersion(root string) (string, error) {
-	path := filepath.Join(root, "internal", "build", "build.go")
+	path := filepath.Join(root, "internal", "lib", "build", "build.go")
 	source, err := os.ReadFile(path)
 	if err != nil {
 		return "", err

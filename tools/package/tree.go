@@ -52,7 +52,7 @@ func writeCommonFiles(root, tree string) error {
 		}
 	}
 	for shell, name := range completions {
-		template, err := os.ReadFile(filepath.Join(root, "internal", "cmdline", "completion", "scripts", shell))
+		template, err := os.ReadFile(filepath.Join(root, "internal", "lib", "cmdline", "completion", "scripts", shell))
 		if err != nil {
 			return err
 		}

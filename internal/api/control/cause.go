@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // causeTimeout limits the wait for the problems of a replica, which all nodes contribute to.

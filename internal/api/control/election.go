@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/legacy"
-	"github.com/supvisors/supvisors/internal/wakeup"
+	"github.com/supvisors/supvisors/internal/lib/legacy"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
 // ProcessName has the members by which an element of an RPC result names its process.

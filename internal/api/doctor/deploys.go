@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
+	"github.com/supvisors/supvisors/internal/state/history/crash"
 )
 
 // findRollout returns the last roll-out of an app, or nil.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"unicode"
 
-	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/state/history/crash"
 )
 
 // These constants limit the output that a problem quotes.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history/usage"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/state/history/usage"
 )
 
 // These constants define the growth of memory that counts as a leak.

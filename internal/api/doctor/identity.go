@@ -3,7 +3,7 @@ package doctor
 import (
 	"errors"
 
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 )
 
 // Excluded reports that this node cannot participate in its cluster, because it has no usable certificate, was

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // incidentPrefix begins the Instance of an incident. The check of such a problem follows the state of the processes, so

@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
-	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/history/usage"
+	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/state/history/crash"
+	"github.com/supvisors/supvisors/internal/state/history/usage"
 )
 
 // A stage plays incidents of shop:api, whose version 2 was deployed a minute ago.

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rules"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/safepath"
 )
 
 // A RefusedPath is a configured path that the daemon will not use, because it leads through a link that another

@@ -1,6 +1,6 @@
 package doctor
 
-import "github.com/supvisors/supvisors/internal/caller"
+import "github.com/supvisors/supvisors/internal/lib/caller"
 
 // An Origin is the node that the details of a problem come from. Nodes collect problems on no caller's behalf, so the
 // node that shows a problem must withhold what its origin would refuse. The zero value admits every caller.

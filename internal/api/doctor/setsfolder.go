@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
 // SetsFolder is the folder in which a node keeps its copies of the sets, as SET/VERSION/FILE. Users must not edit the

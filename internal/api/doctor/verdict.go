@@ -3,8 +3,8 @@ package doctor
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // IsFailure reports whether something has failed already. That is true of each error, and of a lack of replicas that

@@ -8,8 +8,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
+	"github.com/supvisors/supvisors/internal/state/history"
 )
 
 // Files is the result of ops.config_files. It lists the configuration files and their programs.

@@ -3,7 +3,7 @@ package ops
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
 // App is an application with replicas or managed processes in the result of ops.apps.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -1,6 +1,6 @@
 package ops
 
-import "github.com/supvisors/supvisors/internal/git"
+import "github.com/supvisors/supvisors/internal/lib/git"
 
 // ReleaseStatus is the result of ops.releases.
 type ReleaseStatus struct {

@@ -1,8 +1,8 @@
 package ops
 
 import (
-	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
 // Rollout describes a roll-out to RPC clients. All fields are empty if there has been no roll-out.

@@ -12,14 +12,14 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cmdline"
-	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/cluster/discovery/render"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
-	"github.com/supvisors/supvisors/internal/discovery/render"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

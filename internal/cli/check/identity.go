@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
-	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
 // checkCertificates warns if the node or CA certificate is missing, unreadable, expired or overdue for renewal.

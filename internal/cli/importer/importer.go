@@ -10,8 +10,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 	"github.com/supvisors/supvisors/internal/cli/importer/systemd"
-	"github.com/supvisors/supvisors/internal/cmdline"
-	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 )
 
 type request struct {

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
-	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/hostport"
-	"github.com/supvisors/supvisors/internal/node/certs"
-	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/lib/hostport"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 )
 
 // These constants are the exit statuses of both commands.

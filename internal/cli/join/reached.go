@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/rpc"
 )
 

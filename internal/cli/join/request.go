@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/supvisors/supvisors/internal/node/certs"
-	"github.com/supvisors/supvisors/internal/node/enroll"
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
 // requestKeyFile is in the state folder from before a join request until its certificate is installed. It has a line

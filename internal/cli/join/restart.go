@@ -14,11 +14,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/access/listener"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
-	"github.com/supvisors/supvisors/internal/listener"
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/lib/build"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )

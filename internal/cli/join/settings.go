@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
-	"github.com/supvisors/supvisors/internal/hostport"
+	"github.com/supvisors/supvisors/internal/lib/hostport"
 )
 
 const (

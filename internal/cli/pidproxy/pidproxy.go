@@ -12,8 +12,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
-	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 )
 
 // usage is Supervisor's text for too few arguments.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/supvisors/supvisors/internal/node/certs"
-	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
 // keepNewerAuthority keeps the certificates and keys of the replaced state if the cluster's authority was rotated after

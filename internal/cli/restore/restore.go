@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/supvisors/supvisors/internal/cmdline"
-	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
 

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/auth"
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/access/auth"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/state"
-	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 // These files in the state folder hold credentials.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/auth"
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/access/auth"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 )
 
 // stateWith returns a state folder with files. A string is the content itself, and anything else is stored as JSON.

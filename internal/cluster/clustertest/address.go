@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
 )
 
 // A node notices a change of its own address after a delay between these limits: either through a signal or at

@@ -5,15 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
 // appBehavior describes a replica without a flaw.
 var appBehavior = Program{StartSecs: 1, StopDuration: 300 * time.Millisecond, ExitCode: 1}
 
-// appDriver imitates what internal/parts/deploy and the process manager do for an app on one node. Its tasks are in
+// appDriver imitates what internal/apps/deploy and the process manager do for an app on one node. Its tasks are in
 // apptasks.go.
 type appDriver struct {
 	rolloutNode

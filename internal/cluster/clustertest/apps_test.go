@@ -44,7 +44,7 @@ func TestPlantedInApps(t *testing.T) {
 		},
 		{
 			Fault:   "the rollback of an app is undone when a replica fails",
-			File:    "internal/cluster/rollout/master.go",
+			File:    "internal/apps/rollout/master.go",
 			Fix:     "if r.IsFinal || !r.TakesPart(node) {",
 			Without: "if !r.TakesPart(node) {",
 			Test:    "TestSimulationApps", Violation: "is undone",

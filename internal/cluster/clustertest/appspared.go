@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
-// This file simulates how a node replaces its spared replicas later. It follows spared.go in internal/parts/deploy.
+// This file simulates how a node replaces its spared replicas later. It follows spared.go in internal/apps/deploy.
 
 // sparedRetryPause stands for the daemon's tick, which paces the attempts.
 const sparedRetryPause = time.Second

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file simulates the tasks for an app. It follows trials.go and replicatasks.go in internal/parts/deploy.
+// This file simulates the tasks for an app. It follows trials.go and replicatasks.go in internal/apps/deploy.
 
 // These limits equal assignTimeout, startTimeout and stuckGrace of the real driver.
 const (

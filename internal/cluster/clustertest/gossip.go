@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
 )
 
 // These are the shortest and longest times that a node needs to probe a peer that gossip has declared dead.

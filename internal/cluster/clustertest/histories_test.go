@@ -47,7 +47,7 @@ func TestPlantedInHistories(t *testing.T) {
 	planttest.Find(t, []planttest.Bug{
 		{
 			Fault:   "the side of a split with more deploys wins, and not the one with the later command",
-			File:    "internal/cluster/rollout/order.go",
+			File:    "internal/apps/rollout/order.go",
 			Fix:     "cmp.Compare(r.commandClock(), o.commandClock())",
 			Without: "0",
 			Test:    "TestSimulationHistories", Violation: "undone without a later one",

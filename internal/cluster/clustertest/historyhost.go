@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/storytest"
@@ -22,7 +22,7 @@ const (
 	flawedPrefix = "flawed"
 )
 
-// historyHost imitates internal/parts/deploy for several apps on one node. Unlike appDriver, it does not replace
+// historyHost imitates internal/apps/deploy for several apps on one node. Unlike appDriver, it does not replace
 // replicas when their version changes.
 type historyHost struct {
 	rolloutNode

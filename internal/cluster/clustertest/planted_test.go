@@ -11,17 +11,17 @@ func TestPlanted(t *testing.T) {
 	planttest.Find(t, []planttest.Bug{
 		{
 			Fault: "rumors from other nodes count as the loss of a node",
-			File:  "internal/node/gossip/contact.go", Fix: "case !c.IsJoined:", Without: "case true:",
+			File:  "internal/cluster/node/gossip/contact.go", Fix: "case !c.IsJoined:", Without: "case true:",
 			Violation: "though they have heard each other for",
 		},
 		{
 			Fault: "a node does not announce its new address",
-			File:  "internal/node/gossip/addresschoice.go", Fix: "if isNetworkDown || isOrdinarySplit {",
+			File:  "internal/cluster/node/gossip/addresschoice.go", Fix: "if isNetworkDown || isOrdinarySplit {",
 			Without: "if isNetworkDown || isOrdinarySplit || true {", Violation: "has Master|views differ",
 		},
 		{
 			Fault: "a node advertises the address of a local bridge",
-			File:  "internal/node/gossip/addresschoice.go", Fix: "named, routes} {", Without: "named} {",
+			File:  "internal/cluster/node/gossip/addresschoice.go", Fix: "named, routes} {", Without: "named} {",
 			Violation: "has Master|views differ",
 		},
 		{

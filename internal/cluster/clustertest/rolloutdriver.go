@@ -1,8 +1,8 @@
 package clustertest
 
-import "github.com/supvisors/supvisors/internal/cluster/rollout"
+import "github.com/supvisors/supvisors/internal/apps/rollout"
 
-// rolloutDriver imitates what the real driver in internal/parts/deploy does for a set. Its tasks are in
+// rolloutDriver imitates what the real driver in internal/apps/deploy does for a set. Its tasks are in
 // rollouttasks.go.
 type rolloutDriver struct {
 	rolloutNode

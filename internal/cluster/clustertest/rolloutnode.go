@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
 // rolloutNode connects a node's roll-out core to its cluster core, its disk and its peers.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -184,7 +184,7 @@ func (s *rolloutRun) deploy(r *routine) {
 	}
 }
 
-// requestRollout plans a roll-out like setScope in internal/parts/deploy, and reports whether node d has
+// requestRollout plans a roll-out like setScope in internal/apps/deploy, and reports whether node d has
 // accepted it.
 func (s *rolloutRun) requestRollout(d *rolloutDriver, v *version) bool {
 	if d.rollouts == nil || !d.rollouts.IsActiveMaster() {

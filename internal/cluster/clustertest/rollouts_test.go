@@ -44,7 +44,7 @@ func TestRegressionsRollouts(t *testing.T) {
 func TestPlantedRollouts(t *testing.T) {
 	const (
 		test   = "TestSimulationRollouts"
-		master = "internal/cluster/rollout/master.go"
+		master = "internal/apps/rollout/master.go"
 	)
 	planttest.Find(t, []planttest.Bug{
 		{

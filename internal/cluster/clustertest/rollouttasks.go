@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file simulates the roll-out tasks of the real driver in internal/parts/deploy.
+// This file simulates the roll-out tasks of the real driver in internal/apps/deploy.
 
 var errCancelled = errors.New("the task was cancelled")
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
@@ -59,7 +59,7 @@ func TestPlantedInSteadyLoad(t *testing.T) {
 		},
 		{
 			Fault:   "the witnesses of a migration outlast their app",
-			File:    "internal/cluster/rollout/migrations.go",
+			File:    "internal/apps/rollout/migrations.go",
 			Fix:     " || c.rollouts[w.subject].Phase.Ended()",
 			Without: "",
 			Test:    "TestSimulationSteadyLoad", Violation: "witnessed grows",

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 func TestCertificatesTakeNoRoomFromApps(t *testing.T) {

@@ -3,8 +3,8 @@ package settings
 import (
 	"cmp"
 
-	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // Kind says what a record is about. Nodes store and replicate kinds that they do not know.

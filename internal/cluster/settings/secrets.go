@@ -3,7 +3,7 @@ package settings
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // HasSecret reports whether the record holds the value of a secret, which may be empty.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 func newSecret(app, name, value string) Record {

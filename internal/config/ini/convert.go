@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/posix"
 )
 
 // intText matches the syntax that Python's int function accepts, except for non-ASCII digits.

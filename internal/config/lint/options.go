@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 )
 
 // otherNames maps option names from other process managers, older versions and common guesses to the correct

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // checkWebhooks checks the URL of each [notify:x] section.

@@ -16,9 +16,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
-	"github.com/supvisors/supvisors/internal/login"
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 

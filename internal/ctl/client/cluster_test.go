@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
-	"github.com/supvisors/supvisors/internal/login"
 	"github.com/supvisors/supvisors/rpc"
 )
 

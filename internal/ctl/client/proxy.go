@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/supvisors/supvisors/internal/access/login"
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
-	"github.com/supvisors/supvisors/internal/login"
 )
 
 // ParseProxy parses the URL of an HTTP proxy. Its error does not repeat the text, which may have a password.

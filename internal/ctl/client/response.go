@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/transit"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/access/login"
 )
 
 var (

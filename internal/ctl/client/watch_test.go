@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/login"
-	"github.com/supvisors/supvisors/internal/wakeup"
+	"github.com/supvisors/supvisors/internal/access/login"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
 func TestOnlyNodeMayRespondLate(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/supvisors/supvisors/internal/login"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/access/login"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 const (

@@ -3,7 +3,7 @@ package contexts
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/access/login"
 )
 
 func TestUpdateDoesNotUndoLoginOrLogout(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 )
 
 // lineEndsTimeout is longer than Timeout, because Git reads every file to find its line ends.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 )
 
 // describePacked packs a folder as deploy does, and describes the entry with the base name f, or the refusal.

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
+	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
 // Files describes the files of a folder as Git sees them.

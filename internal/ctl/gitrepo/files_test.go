@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/archive"
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
+	"github.com/supvisors/supvisors/internal/apps/archive"
+	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
 func TestListFiles(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
 // Timeout is how long one question to Git may delay a command.

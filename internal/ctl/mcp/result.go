@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // maxResultChars and maxLineChars limit the length of a tool result and of each of its lines.

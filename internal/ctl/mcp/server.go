@@ -8,7 +8,7 @@ import (
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/lib/build"
 )
 
 // instructions is sent to the assistant when a session begins.

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/runstream"
 	"github.com/supvisors/supvisors/internal/ctl/client"
-	"github.com/supvisors/supvisors/internal/runstream"
 	"github.com/supvisors/supvisors/rpc"
 )
 

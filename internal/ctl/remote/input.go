@@ -8,7 +8,7 @@ import (
 
 	"github.com/muesli/cancelreader"
 
-	"github.com/supvisors/supvisors/internal/runstream"
+	"github.com/supvisors/supvisors/internal/apps/runstream"
 )
 
 // startInput sends stdin to the command in the background until stop is called. A read error goes to fail, so that the

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/runstream"
+	"github.com/supvisors/supvisors/internal/apps/runstream"
 )
 
 // blockedTimeout is how long the start or one write of output may block after a signal to end. The client then gives

@@ -7,8 +7,8 @@ import (
 
 	"github.com/charmbracelet/x/term"
 
+	"github.com/supvisors/supvisors/internal/apps/runstream"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/runstream"
 )
 
 // terminal is the terminal of the client.

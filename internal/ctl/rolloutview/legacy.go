@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 )
 
 // This file derives the facts of the notes that an older daemon has written or forwarded. Its strings are frozen

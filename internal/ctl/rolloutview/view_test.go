@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 )
 
 const failedCheck = "waiting for shop:web_0 to pass its ready_check http://127.0.0.1:20000/up (last answer: HTTP status 404)"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
 // maxSharedPaths is the limit of the option shared.

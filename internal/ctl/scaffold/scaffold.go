@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // Options holds the user's choices.

@@ -12,12 +12,12 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/supvisors/supvisors/internal/archive"
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/lib/gitignore"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // files maps paths to their contents.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 const unknownFolderAdvice = "If the project builds a static site, replace command in [program:web] with static=FOLDER/. " +

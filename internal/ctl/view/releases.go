@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
 // A Release is a kept version of an app or a release.

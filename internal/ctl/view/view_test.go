@@ -8,7 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
 var now = time.Date(2026, 12, 18, 10, 32, 0, 0, time.UTC)

@@ -4,5 +4,5 @@
 // [Env], the values that exist before the first part. hooks.go has [Hooks], where parts register callbacks, and
 // routes.go has the HTTP routes among those callbacks.
 //
-// A part gets everything else through its constructor. Package internal/entrypoint wires the parts together.
+// A part gets everything else through its constructor. Package internal/cli/entrypoint wires the parts together.
 package base

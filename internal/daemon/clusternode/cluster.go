@@ -9,10 +9,10 @@ import (
 	"strconv"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
-	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
@@ -20,7 +20,7 @@ import (
 
 // Cluster is the local node of the cluster, together with its options, rules and log.
 //
-// Only the parts in internal/parts/cluster set its fields, while they open. Node, Statistics, Collector and Peers are
+// Only the parts in internal/daemon/parts/clustering set its fields, while they open. Node, Statistics, Collector and Peers are
 // set after the process manager has opened, so earlier parts must not use them in Open.
 type Cluster struct {
 	*node.Node

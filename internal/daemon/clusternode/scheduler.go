@@ -6,8 +6,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/cluster/identity"
+	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
-	"github.com/supvisors/supvisors/internal/node"
 )
 
 // Scheduler is the cluster core that places replicas and stores their desired state. Every daemon has one. That of a

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster/discovery/render"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
-	"github.com/supvisors/supvisors/internal/discovery/render"
 )
 
 // AppsFolder is the folder in the state folder that has the manifest of each version of an app, in NAME/NUMBER. It has

@@ -5,12 +5,12 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/supvisors/supvisors/internal/cluster/discovery/render"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/daemon/trust"
-	"github.com/supvisors/supvisors/internal/discovery/render"
-	"github.com/supvisors/supvisors/internal/history/eventlog"
+	"github.com/supvisors/supvisors/internal/state/history/eventlog"
 )
 
 // A ReadFunc returns the content of a configuration or rules file. A nil ReadFunc means a plain read without a

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 

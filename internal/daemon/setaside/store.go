@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/state"
-	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 const (

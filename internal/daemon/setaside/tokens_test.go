@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/node/enroll"
+	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
 	"github.com/supvisors/supvisors/internal/state"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/archive/backupfile"
+	"github.com/supvisors/supvisors/internal/state/backupfile"
 )
 
 // write makes the files of a folder.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/archive/backupfile"
+	"github.com/supvisors/supvisors/internal/state/backupfile"
 )
 
 // maxManifest bounds the manifest of a backup, in bytes.

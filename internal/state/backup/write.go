@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/archive/backupfile"
+	"github.com/supvisors/supvisors/internal/state/backupfile"
 )
 
 // format is the version of the archive format. It only increases for changes that earlier releases cannot read.

@@ -12,7 +12,7 @@ import (
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/wakeup"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
 const (

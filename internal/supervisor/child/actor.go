@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"

@@ -3,7 +3,7 @@ package child
 import (
 	"bytes"
 
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // maxMaskedLine is how much of an incomplete line an outputMasker holds back. Half of it exceeds any variable.

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // reaper collects the exit statuses of all children of the daemon. Reaping never overlaps with a fork or with

@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (

@@ -3,9 +3,9 @@ package child
 import (
 	"fmt"
 
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/posix"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // AppSecret is a variable that all programs of an app get.

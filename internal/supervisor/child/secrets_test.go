@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/secret"
 )
 
 func TestOperatorSecretsStayWithAppUser(t *testing.T) {

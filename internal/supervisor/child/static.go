@@ -3,7 +3,7 @@ package child
 import (
 	"strconv"
 
-	"github.com/supvisors/supvisors/internal/ingress/static"
+	"github.com/supvisors/supvisors/internal/apps/ingress/static"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

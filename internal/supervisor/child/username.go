@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/posix"
 )
 
 // provideUserName sets USER and LOGNAME for a command of an app, unless the app sets the variable itself. Like HOME,

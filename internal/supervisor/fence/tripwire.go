@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/wakeup"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
 // maxGroups is the number of process groups that a Tripwire covers: one message carries at most 253 descriptors.

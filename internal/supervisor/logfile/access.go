@@ -7,7 +7,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // Access specifies the owner and permissions of new log files. Unset values are copied from the previous file,

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/recent"
+	"github.com/supvisors/supvisors/internal/lib/recent"
 )
 
 // Disks limits the number of threads that block on each disk. Every blocked write occupies a thread, and the Go

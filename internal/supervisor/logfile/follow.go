@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/posix"
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/posix"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // Truncated is the notice that Follow emits when the file has shrunk. Supervisor documents the same text.

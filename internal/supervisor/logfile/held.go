@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // maxHeld is how many bytes a Writer buffers in memory while its path is a link that safepath refuses to

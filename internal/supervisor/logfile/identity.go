@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // ID returns an identifier for a file that survives renaming and compression. It is never reused, unless the

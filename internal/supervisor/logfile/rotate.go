@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // rotate rotates a full file. After an error, the current file stays in use and the next attempt is made

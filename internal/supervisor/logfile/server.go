@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/wakeup"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
 const (

@@ -12,11 +12,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
-	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // generation is the daemon between one exec and the next in-place upgrade or kill. After that, its calls have

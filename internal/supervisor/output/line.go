@@ -4,8 +4,8 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/process/pattern"
-	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
 // Line is a line that a process has written.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // newTCPCheck returns the non-blocking and the blocking check for a HOST:PORT. Host names other than localhost

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // FetchPage reads a body within these limits, because many servers log an error if the client leaves earlier.

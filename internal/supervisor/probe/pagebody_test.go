@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 func TestPageWithDeclaredLengthMustBeComplete(t *testing.T) {

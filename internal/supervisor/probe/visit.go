@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // maxRedirects is the number of redirects that browsers follow before they give up.

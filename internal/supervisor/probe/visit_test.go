@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
 // newVisit starts a site whose page /app redirects to location. Unknown pages give status 500.

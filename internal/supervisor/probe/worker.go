@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/supvisors/supvisors/internal/wakeup"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
 // maxWorkers is the maximum number of goroutines that run blocking checks. Further tasks wait for a free

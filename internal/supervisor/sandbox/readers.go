@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
 // webServerUsers are the accounts of the distributions' web servers.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
 // tmpFolders are the folders that private_tmp replaces.

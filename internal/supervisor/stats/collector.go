@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/heartbeat"
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/heartbeat"
+	"github.com/supvisors/supvisors/internal/lib/posix"
 )
 
 // minPeriod is the shortest collecting period. Shorter configured periods are raised to this value.

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 )
 
 // bubble runs a Collector on a fake /proc in a synctest bubble. It records each event as a line with its time

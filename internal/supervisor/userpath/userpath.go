@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/lib/posix"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

@@ -13,17 +13,17 @@ import (
 // clientPackages encode JSON only for clients, or read what a client sends. Their fields need explicit names, but no
 // golden files, because the tests of each API pin its documents. The dashboard lists what it sends to other nodes all
 // the same.
-var clientPackages = []string{"rest", "internal/ctl", "internal/cli/importer", "internal/parts/dashboard"}
+var clientPackages = []string{"rest", "internal/ctl", "internal/cli/importer", "internal/operate/dashboard"}
 
 // untraceable lists the packages that pass a value to encoding/json whose type the analysis cannot find, with the
 // number of such places. Each of these values must be covered in another way.
 var untraceable = map[string]int{
-	"internal/history/eventlog": 1, // The Source of a Record.
-	"internal/state":            1, // A fresh value of the type that Load got.
-	"internal/node":             1, // A api.Action, which the peer decodes.
-	"internal/parts/cluster":    1, // A stats.Sample. Its package pins both kinds.
-	"rest/agent":                2, // An eventlog.Record.
-	"rest/device":               1, // Parts of the documents of the device API.
+	"internal/state/history/eventlog":  1, // The Source of a Record.
+	"internal/state":                   1, // A fresh value of the type that Load got.
+	"internal/cluster/node":            1, // A api.Action, which the peer decodes.
+	"internal/daemon/parts/clustering": 1, // A stats.Sample. Its package pins both kinds.
+	"rest/agent":                       2, // An eventlog.Record.
+	"rest/device":                      1, // Parts of the documents of the device API.
 }
 
 // TestSource checks all types that the two commands encode or decode.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/listener/peercred"
+	"github.com/supvisors/supvisors/internal/access/listener/peercred"
 )
 
 // Serve serves h on a TCP port until the test ends, and returns the URL.

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/listener/loglimit"
-	"github.com/supvisors/supvisors/internal/listener/peercred"
+	"github.com/supvisors/supvisors/internal/access/listener/loglimit"
+	"github.com/supvisors/supvisors/internal/access/listener/peercred"
 	"github.com/supvisors/supvisors/rest/internal/door"
 	"github.com/supvisors/supvisors/rest/internal/respond"
 )

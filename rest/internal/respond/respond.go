@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/listener/loglimit"
+	"github.com/supvisors/supvisors/internal/access/listener/loglimit"
 )
 
 // bodyTimeout is the default time limit for reading a request body.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/access/listener"
 )
 
 // maxGrowth is what strangers may cost a daemon in resident memory, in KiB.

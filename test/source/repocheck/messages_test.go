@@ -16,26 +16,26 @@ import (
 // them a typed kind. The texts of earlier releases belong in a file named legacy.go.
 var allowedSearches = map[string][]string{
 	// Texts and formats of other software.
-	"internal/cli/importer/draft/tree.go": {"unmarshal errors: "},
-	"internal/ctl/console/secret.go":      {"-----BEGIN ", "-----END "},
-	"internal/ctl/secrets_value.go":       {"ECHO is on.", "ECHO is off."},
-	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
-	"internal/history/crash/oom.go":       {"Killed process "},
-	"internal/history/auditlog/key.go":    {"EC PRIVATE KEY"},
-	"internal/listener/hostheader.go":     {" HTTP/1.1"},
-	"internal/node/gossip/rejoin.go":      {"reset by peer"},
-	"internal/parts/dashboard/confine.go": {"POST "},
-	"internal/config/lint/comment.go":     {"echo "},
-	"rest/agent/trust.go":                 {"PUBLIC KEY", "RSA PUBLIC KEY"},
-	"rules/pattern.go":                    {"error parsing regexp: ", " in `"},
-	"rules/xmltree.go":                    {"invalid UTF-8"},
+	"internal/cli/importer/draft/tree.go":    {"unmarshal errors: "},
+	"internal/ctl/console/secret.go":         {"-----BEGIN ", "-----END "},
+	"internal/ctl/secrets_value.go":          {"ECHO is on.", "ECHO is off."},
+	"internal/daemon/trust/key.go":           {"PUBLIC KEY", "RSA PUBLIC KEY"},
+	"internal/state/history/crash/oom.go":    {"Killed process "},
+	"internal/state/history/auditlog/key.go": {"EC PRIVATE KEY"},
+	"internal/access/listener/hostheader.go": {" HTTP/1.1"},
+	"internal/cluster/node/gossip/rejoin.go": {"reset by peer"},
+	"internal/operate/dashboard/confine.go":  {"POST "},
+	"internal/config/lint/comment.go":        {"echo "},
+	"rest/agent/trust.go":                    {"PUBLIC KEY", "RSA PUBLIC KEY"},
+	"rules/pattern.go":                       {"error parsing regexp: ", " in `"},
+	"rules/xmltree.go":                       {"invalid UTF-8"},
 
-	"internal/ingress/acme/certificate.go":  {"PRIVATE KEY", "ENCRYPTED PRIVATE KEY"},
-	"internal/supervisor/cgroup/freezer.go": {"frozen 1"},
+	"internal/apps/ingress/acme/certificate.go": {"PRIVATE KEY", "ENCRYPTED PRIVATE KEY"},
+	"internal/supervisor/cgroup/freezer.go":     {"frozen 1"},
 
 	// The stack traces of other languages.
-	"internal/history/crash/trace.go":   {`  File "`},
-	"internal/supervisor/child/tail.go": {"at ", "from ", "Stack trace:"},
+	"internal/state/history/crash/trace.go": {`  File "`},
+	"internal/supervisor/child/tail.go":     {"at ", "from ", "Stack trace:"},
 
 	// Shell words in imported files.
 	"internal/cli/importer/compose/compose.go": {"exec "},

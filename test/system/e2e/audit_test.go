@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/auditchain"
-	"github.com/supvisors/supvisors/internal/history/auditlog"
+	"github.com/supvisors/supvisors/internal/state/history"
+	"github.com/supvisors/supvisors/internal/state/history/auditchain"
+	"github.com/supvisors/supvisors/internal/state/history/auditlog"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 

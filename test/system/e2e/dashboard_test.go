@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/parts/dashboard"
+	"github.com/supvisors/supvisors/internal/operate/dashboard"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 

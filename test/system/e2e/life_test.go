@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/lib/build"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 

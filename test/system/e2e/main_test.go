@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cli/entrypoint"
 	"github.com/supvisors/supvisors/internal/daemon"
-	"github.com/supvisors/supvisors/internal/entrypoint"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 

@@ -16,10 +16,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/supvisors/supvisors/internal/cli/entrypoint"
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/entrypoint"
-	"github.com/supvisors/supvisors/internal/heartbeat/health"
+	"github.com/supvisors/supvisors/internal/daemon/health"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"

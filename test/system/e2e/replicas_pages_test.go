@@ -9,8 +9,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/discovery"
-	"github.com/supvisors/supvisors/internal/parts/dashboard"
+	"github.com/supvisors/supvisors/internal/cluster/discovery"
+	"github.com/supvisors/supvisors/internal/operate/dashboard"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )

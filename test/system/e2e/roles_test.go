@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
-	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/rpc"
@@ -306,7 +306,7 @@ func sampleArguments(m *rpc.Method, programs []string) (lists [][]any) {
 // readingURLs returns the addresses of the pages, the streams, and the GET routes of the dashboard and the edge APIs.
 func (s *secretSearch) readingURLs(t *testing.T, programs []string) (urls []string) {
 	paths := strings.Fields("/ /ui/ /metrics /events /mainlogtail /ops/logs /ops/audit /ops/audit/known /openapi.json")
-	dashboard := routesIn(t, "../../../internal/parts/dashboard", `"GET (/ui/api/[^"]*)"`)
+	dashboard := routesIn(t, "../../../internal/operate/dashboard", `"GET (/ui/api/[^"]*)"`)
 	for _, name := range programs {
 		paths = append(paths, "/logtail/"+name, "/tail.html?processname="+name)
 		for _, route := range dashboard {

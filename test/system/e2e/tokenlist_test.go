@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 

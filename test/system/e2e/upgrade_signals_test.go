@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cli/entrypoint"
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/entrypoint"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 

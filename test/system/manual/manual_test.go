@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 )
 
 // manual returns the pages of the manual by their paths.

@@ -18,7 +18,7 @@ func TestTypes(t *testing.T) {
 		t.Skipf("there is no TypeScript: %v; npm ci --ignore-scripts brings it; where there is no network, make test-system ONLY=browser goes on without", err)
 	}
 	dir := t.TempDir()
-	for to, from := range map[string]string{"static": "../../../internal/parts/dashboard/static", "types": "types"} {
+	for to, from := range map[string]string{"static": "../../../internal/operate/dashboard/static", "types": "types"} {
 		if err := os.CopyFS(filepath.Join(dir, to), os.DirFS(from)); err != nil {
 			t.Fatal(err)
 		}

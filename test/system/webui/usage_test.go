@@ -20,7 +20,7 @@ func (h *host) lived(phases ...phase) {
 	h.w.t.Helper()
 	past, err := json.Marshal(map[string]any{"Dir": h.Path("pid.state"), "Phases": phases})
 	h.w.must(err)
-	if out, err := exec.Command("go", "-C", "../../..", "test", "./internal/history/usage", "-count=1", "-run", "^TestPast$", "-past", string(past)).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "-C", "../../..", "test", "./internal/state/history/usage", "-count=1", "-run", "^TestPast$", "-past", string(past)).CombinedOutput(); err != nil {
 		h.w.t.Fatalf("%v\n%s", err, out)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
-	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/cmdline"
 	"github.com/supvisors/supvisors/internal/process"
 )
 

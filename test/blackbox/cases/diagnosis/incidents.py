@@ -2,7 +2,7 @@
 # Incidents happen to apps on joined hosts. For each, doctor, apps, why, the dashboard, an assistant and the metric
 # should name the same problem. One alert should open with the cause and the next command, and one should close after the
 # repair. The incidents run side by side, because each waits for a quiet minute.
-# TestSlowIncidents in internal/parts/notify has those that need a synthetic clock.
+# TestSlowIncidents in internal/operate/notify has those that need a synthetic clock.
 # needs: root ip unshare setpriv curl
 # weight: 24
 import os

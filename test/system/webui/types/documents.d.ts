@@ -1,4 +1,4 @@
-// Made by go test ./internal/parts/dashboard -run Documents -update.
+// Made by go test ./internal/operate/dashboard -run Documents -update.
 declare namespace Doc {
 interface Cluster { name: string; icon: string; version: string; clustered: boolean; self: string; state: string; master: string; term: number; effective_state: string; no_majority: string; starting_strategy: string; conciliation_strategy: string; supvisors_failure_strategy: string; has_rules: boolean; awaited: string[]; }
 interface Node { id: string; nick: string; host: string; port: number; state: string; standing: string; since: number; tick: number; load: number; starting: boolean; stopping: boolean; failure: boolean; locks: string[]; core: boolean; stereotypes: string[]; held: string[]; lost: boolean; missed: string; drained: boolean; planned: string; machine: string; version: string; commit: string; }

@@ -1,0 +1,202 @@
+package appdir
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"hash/maphash"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/apps/appdata/snapshot"
+	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
+	"github.com/supvisors/supvisors/internal/apps/archive"
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// The folder of a version is new when prepare runs, so one baseline describes it. In the other places, the running app
+// writes too. A survey before each command therefore notes the files that are written already. Afterwards, all other
+// files count as prepared until they change.
+
+const (
+	// ownPrefix begins the names of the daemon's own files among those of an app.
+	ownPrefix = ".supvisors-"
+	// preparedFile holds a preparedRecord. It lies in the app's path, so that it outlives an undeploy with the files that
+	// it describes. An app that changes it affects only the guards of its own files.
+	preparedFile = ownPrefix + "prepared"
+	// maxPreparedBytes is enough for four million files.
+	maxPreparedBytes = 64 << 20
+)
+
+// A preparedRecord has the prepared files of each place outside the versions, by their absolute paths. It lacks a place
+// for which only an older daemon has run commands.
+type preparedRecord map[survey.Place]*fileStates
+
+// readPrepared treats a damaged record like a missing one.
+func (d Dir) readPrepared() preparedRecord {
+	var record preparedRecord
+	if d.readOwnFile(preparedFile, &record) != nil || record == nil {
+		return preparedRecord{}
+	}
+	return record
+}
+
+// readOwnFile decodes a record that lies in the app's path.
+func (d Dir) readOwnFile(name string, record any) error {
+	file, err := d.root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	// Unlike Read, ReadAt does not block if the app has replaced the file by a FIFO.
+	return json.NewDecoder(io.NewSectionReader(file, 0, maxPreparedBytes)).Decode(record)
+}
+
+func (d Dir) writeOwnFile(name string, record any) error {
+	next := name + ".tmp"
+	_ = d.root.Remove(next) // The file exists only after a failure.
+	file, err := d.root.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(json.NewEncoder(file).Encode(record), file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return errors.Join(d.root.Rename(next, name), d.sync(unix.Fsync))
+}
+
+// origins knows which files outside the versions are prepared. Its functions read their sources at the first call.
+type origins struct {
+	dir    Dir
+	record func() preparedRecord
+	// baselines describes the kept versions, whose files may have moved to the shared folder as its first content.
+	baselines func() []*baseline
+	// seeds describes the shared paths in the archive of the version in use.
+	seeds            func() archive.Index
+	isOpenForWriting func(entry) bool
+}
+
+func (s Switch) readOrigins(ctx context.Context) *origins {
+	d := s.Dir
+	o := &origins{dir: d, record: sync.OnceValue(d.readPrepared)}
+	o.baselines = sync.OnceValue(func() (all []*baseline) {
+		for _, folder := range d.listFolders() {
+			if b := d.Records.readBaseline(folder); b != nil {
+				all = append(all, b)
+			}
+		}
+		return all
+	})
+	o.seeds = d.indexLater(ctx, s.From.Folder, func(name string) bool { return findCovering(s.From.Shared, name) != "" })
+	open := sync.OnceValue(func() func(string, *unix.Stat_t) bool { return snapshot.FindOpenForWriting(s.From.ListPIDs()) })
+	o.isOpenForWriting = func(e entry) bool { return s.From.ListPIDs != nil && open()(e.base, &e.stat) }
+	return o
+}
+
+// newClassifier returns the classifier for a site outside the versions.
+func (o *origins) newClassifier(at *site) (classifier, error) {
+	c := classifier{
+		isPrepared:         func(e entry) bool { return o.isPrepared(at, e, false) },
+		isPreparedDatabase: func(e entry) bool { return o.isPrepared(at, e, true) && !o.isOpenForWriting(e) },
+	}
+	option := cmp.Or(o.dir.App, &config.App{}).Disposable
+	if at.place == survey.InHome {
+		option = patternsForHome(option)
+	}
+	return c.withDisposable(option)
+}
+
+func (o *origins) isPrepared(at *site, e entry, isDatabase bool) bool {
+	has := (*fileStates).has
+	if isDatabase {
+		has = (*fileStates).hasDatabase
+	}
+	switch recorded := o.record()[at.place]; {
+	case recorded != nil && has(recorded, at.locate(e)):
+		return true
+	case at.isShared:
+		return slices.ContainsFunc(o.baselines(), func(b *baseline) bool { return has(&b.fileStates, e) }) ||
+			recorded == nil && o.seeds().MatchesFile(o.dir.root, sharedFolder, e.name)
+	case recorded == nil && at.place == survey.InHome: // Older daemons have guarded only these databases.
+		return !isDatabase || strings.Contains(e.name, packagesFolder)
+	}
+	return false
+}
+
+// locate returns an entry of the site with its absolute path as its name.
+func (at *site) locate(e entry) entry {
+	if at.name != "." {
+		e.name = strings.TrimPrefix(e.name, at.name)
+	}
+	e.name = path.Join(at.path, e.name)
+	return e
+}
+
+// An Observation spans a command whose output does not count as written.
+type Observation struct {
+	places []survey.Place
+	// written has a hash of the path of each file that was written before the command.
+	written map[uint64]bool
+	seed    maphash.Seed
+}
+
+// Observe surveys some places before a command. s.Dir.App must not be nil.
+func (s Switch) Observe(ctx context.Context, places ...survey.Place) (*Observation, error) {
+	o := &Observation{places: places, written: map[uint64]bool{}, seed: maphash.MakeSeed()}
+	return o, o.newWalker(ctx, s).run(func(f file) error {
+		if f.kind != survey.Prepared {
+			o.written[maphash.String(o.seed, f.location)] = true
+		}
+		return nil
+	})
+}
+
+// newWalker ignores the patterns that make further files disposable, because a later version may drop them.
+func (o *Observation) newWalker(ctx context.Context, s Switch) *walker {
+	app := *s.Dir.App
+	app.Disposable = slices.DeleteFunc(slices.Clone(app.Disposable), func(p string) bool { return !isNegation(p) })
+	s.Dir.App = &app
+	return s.newWalker(ctx, func(p survey.Place) bool { return slices.Contains(o.places, p) })
+}
+
+// mayHaveProduced reports whether nothing shows that the app, and not the command, has written a file.
+func (o *Observation) mayHaveProduced(w *walker, f file) bool {
+	return slices.Contains(o.places, f.site.place) && !o.written[maphash.String(o.seed, f.location)] &&
+		(f.kind != survey.WrittenSQLite || !w.origins.isOpenForWriting(f.entry))
+}
+
+// Finish records what the command has produced. Calls for one app must not overlap, although the commands may.
+func (o *Observation) Finish(ctx context.Context, s Switch) error {
+	w := o.newWalker(ctx, s)
+	before := w.origins.record()
+	record := maps.Clone(before)
+	for _, place := range o.places {
+		record[place] = &fileStates{}
+	}
+	err := w.run(func(f file) error {
+		recorded := cmp.Or(before[f.site.place], &fileStates{})
+		// A command that has ended meanwhile may have recorded a file that was incomplete when this one began.
+		if o.mayHaveProduced(w, f) || f.kind == survey.Prepared && recorded.has(f.site.locate(f.entry)) {
+			for _, e := range append(f.companions, f.entry) {
+				record[f.site.place].add(f.site.locate(e), recorded)
+			}
+		}
+		return nil
+	})
+	for _, place := range o.places {
+		record[place].sort()
+	}
+	if err != nil || reflect.DeepEqual(record, before) {
+		return err
+	}
+	return s.Dir.writeOwnFile(preparedFile, record)
+}

@@ -1,0 +1,129 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
+	"github.com/supvisors/supvisors/internal/apps/appdir"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/transit"
+)
+
+// This file refuses a deploy whose nodes options move a program away from the files that it has written.
+
+// planLeftData lists the written files of a node that loses a program of an app. Only the results of all nodes show whether
+// the deploy abandons them.
+func (a *apps) planLeftData(ctx context.Context, name string, manifest files, found *preflightResult) {
+	used, isHere := a.local.Supervisor.Loaded().App(name)
+	if !isHere || len(found.Replicas.Removed) == 0 {
+		return
+	}
+	// The coming version may have no section on this node. Its file has been loaded before, so it parses.
+	header, _ := config.ReadAppHeader(config.AppFile, manifest[config.AppFile])
+	used.Disposable, used.WrittenFiles = header.Disposable, header.WrittenFiles
+	var left survey.Survey
+	err := a.inPathOf(&used, func(dir appdir.Dir) (err error) {
+		left, err = a.newSwitch(dir, 0).Survey(ctx, survey.Relocate)
+		return err
+	})
+	if err != nil { // A broken disk is a reason to leave the node.
+		found.Warnings = append(found.Warnings, err.Error())
+	}
+	found.Data.Left = &left
+	for _, f := range left.Findings {
+		switch {
+		case f.Kind != survey.WrittenSQLite:
+		case f.Place == survey.InData:
+			found.Data.Databases = append(found.Data.Databases, f.Path)
+		default:
+			found.Data.StrayDatabases = append(found.Data.StrayDatabases, f.Path)
+		}
+	}
+}
+
+// readLeft returns Left, or else a survey of the databases that an older daemon has reported.
+func (d dataPreflight) readLeft(app string) survey.Survey {
+	if d.Left != nil {
+		return *d.Left
+	}
+	left := survey.Survey{App: app}
+	for i, path := range slices.Concat(d.StrayDatabases, d.Databases) {
+		f := survey.Finding{Place: survey.InData, Kind: survey.WrittenSQLite, Path: path, Count: 1}
+		if i < len(d.StrayDatabases) {
+			f.Place = survey.InVersion
+			f.Remedy = "list it in disposable if you can afford to lose it, or keep it in a shared path"
+		}
+		left.Findings = append(left.Findings, f)
+	}
+	return left
+}
+
+// checkLeftData adds an error for each node whose written files the app would lose. A rollback gets warnings instead.
+// programs are those of the version in use.
+func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
+	if len(t.errors.texts) > 0 { // A node with errors has not reported all its programs.
+		return
+	}
+	messages := &t.errors
+	if t.ReusesVersion {
+		messages = &t.warnings
+	}
+	_, options := t.findEligible()
+	for _, p := range programs {
+		users := t.findDataUsers(p, programs)
+		left := slices.DeleteFunc(slices.Clone(users), func(node string) bool { return !t.movesAway(p, node) })
+		for _, node := range left {
+			found := t.preflights[node].Data.readLeft(t.Subject.Name())
+			found.HasOtherNodes = len(left) < len(users)
+			// Once the user has chosen a data node, planDataNode guards the data.
+			found.IsNeverSticky = options.Sticky == config.StickyNever || t.DataNode != ""
+			messages.add(node, found.Lines(survey.Relocate, survey.Refuse)...)
+			t.warnings.add(node, found.Lines(survey.Relocate, survey.Warn)...)
+		}
+	}
+}
+
+// warnOfDataOnSickNodes names the written files on the nodes that a roll-out leaves out, and whose replicas it moves. It
+// refuses nothing, because one sick host must not block a fix.
+func (d *driver) warnOfDataOnSickNodes(ctx context.Context, t *draftOrder) {
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	for _, node := range t.Sick {
+		if d.holdsReplica(node, t.Subject.Name()) && !t.IsRemoval() {
+			warnings, _ := d.deps.Data.CheckDeparture(ctx, t.Subject.Name(), node, true) // The disk may not respond.
+			t.warnings.add(node, warnings...)
+		}
+	}
+}
+
+// findDataUsers returns the nodes whose data a program of an app uses. Only services show where the data is, because a
+// job has processes on every eligible node. If no service has a replica on a node, the result is the nodes on which the
+// app has written data.
+func (t *draftOrder) findDataUsers(p *cluster.ProgramView, programs []*cluster.ProgramView) []string {
+	holdersOf := func(p *cluster.ProgramView) (nodes []string) {
+		for _, r := range p.Replicas {
+			if r.Nick != "" && !p.Options.IsJob {
+				nodes = append(nodes, r.Nick)
+			}
+		}
+		return nodes
+	}
+	if slices.ContainsFunc(programs, func(p *cluster.ProgramView) bool { return len(holdersOf(p)) > 0 }) {
+		return holdersOf(p)
+	}
+	writers := t.findWriters()
+	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
+		return !slices.Contains(writers, node) && len(t.preflights[node].Data.readLeft(t.Subject.Name()).Findings) == 0
+	})
+}
+
+// movesAway reports whether a node loses a program that other nodes have afterwards, or loses all programs of the app.
+func (t *draftOrder) movesAway(p *cluster.ProgramView, node string) bool {
+	s := t.preflights[node].Replicas
+	continues := slices.ContainsFunc(t.Replicas, func(c cluster.ReplicaChange) bool {
+		return c.After != nil && (c.Program == p.Name || len(s.Programs) == 0)
+	})
+	return continues && slices.Contains(s.Removed, p.Name)
+}

@@ -1,0 +1,95 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
+	"github.com/supvisors/supvisors/internal/apps/appdir"
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// observations holds the running commands whose output does not count as written. The zero value is ready to use.
+type observations struct {
+	mu    sync.Mutex
+	byApp map[string]*appObservations
+}
+
+type appObservations struct {
+	running []*appdir.Observation
+	// finishing lets one command at a time update the app's record.
+	finishing sync.Mutex
+}
+
+// list returns the observations of an app that have not finished.
+func (o *observations) list(app string) []*appdir.Observation {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if of := o.byApp[app]; of != nil {
+		return slices.Clone(of.running)
+	}
+	return nil
+}
+
+// add registers an observation. The returned function calls finish, and then removes the observation.
+func (o *observations) add(app string, added *appdir.Observation, finish func()) (end func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.byApp == nil {
+		o.byApp = map[string]*appObservations{}
+	}
+	of := cmp.Or(o.byApp[app], &appObservations{})
+	of.running = append(of.running, added)
+	o.byApp[app] = of
+	return func() {
+		of.finishing.Lock()
+		finish()
+		of.finishing.Unlock()
+
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		of.running = slices.DeleteFunc(of.running, func(other *appdir.Observation) bool { return other == added })
+		if len(of.running) == 0 {
+			delete(o.byApp, app)
+		}
+	}
+}
+
+// observe surveys some places before a command. The returned function records the command's output as prepared. A failure
+// only makes that output count as written, so it stops no command.
+func (a *apps) observe(ctx context.Context, app *config.App, places ...survey.Place) (end func()) {
+	withSwitch := func(f func(appdir.Switch) error) error {
+		err := a.inPathOf(app, func(dir appdir.Dir) error { return f(a.newSwitch(dir, 0)) })
+		if err != nil {
+			a.local.Log.Warn("cannot record which files a command has produced", "app", app.Name, "error", err)
+		}
+		return err
+	}
+	var o *appdir.Observation
+	err := withSwitch(func(s appdir.Switch) (err error) {
+		o, err = s.Observe(ctx, places...)
+		return err
+	})
+	if err != nil || o == nil {
+		return func() {}
+	}
+	return a.observations.add(app.Name, o, func() {
+		_ = withSwitch(func(s appdir.Switch) error { return o.Finish(context.WithoutCancel(ctx), s) })
+	})
+}
+
+func (a *apps) observeBuild(ctx context.Context, dir appdir.Dir) (end func()) {
+	return a.observe(ctx, dir.App, survey.InData, survey.InHome, survey.InPath, survey.BehindLink)
+}
+
+// ObserveRun keeps what a one-off command leaves in HOME from counting as written. The caller must call end after the
+// command.
+func (p *Part) ObserveRun(ctx context.Context, name string) (end func()) {
+	app, isHere := p.Supervisor.Loaded().App(name)
+	if !isHere {
+		return func() {}
+	}
+	return p.apps.observe(ctx, &app, survey.InHome)
+}

@@ -1,0 +1,103 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/apps/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// runPrelude carries out this node's part of a rollout.Prelude. It returns nil when it is this node's turn, and the new
+// required steps have succeeded. Each node asks for the steps, but the Master starts none that has succeeded already.
+func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *openTrial) error {
+	var names []string
+	for _, start := range r.Prelude.Starts {
+		names = append(names, start.Name)
+	}
+	trial.UpdateAhead(newNameSet(names).has)
+	if trial.Err() != nil {
+		return trial.Err()
+	}
+	if err := d.awaitTurn(ctx, r); err != nil {
+		return err
+	}
+	trial.UpdateAhead(newNameSet(r.Prelude.Restarts).has)
+	if trial.Err() != nil {
+		return trial.Err()
+	}
+	if err := d.awaitPreludeKnown(ctx, r); err != nil {
+		return err
+	}
+	// The starts of a roll-out do not wait for other applications, so each application gets a request of its own.
+	for _, scope := range splitByGroup(names) {
+		response, err := d.requestStarts(ctx, startRequest{Scope: scope, Also: scope, Changed: r.Nodes})
+		if err != nil {
+			return fmt.Errorf("the Master cannot start %s: %w", listNames(scope), err)
+		}
+		if len(response.Missing) > 0 {
+			var lines []string
+			for _, m := range response.Missing {
+				lines = append(lines, m.String())
+			}
+			return errors.New(strings.Join(limitLines(lines), "\n"))
+		}
+		if len(response.Started) > 0 {
+			trial.AddNote("the Master started " + listNames(response.Started) + " before the later programs")
+		}
+	}
+	return nil
+}
+
+// splitByGroup splits a list of processes where their group changes.
+func splitByGroup(names []string) (parts [][]string) {
+	for i, name := range names {
+		if i == 0 || process.ParseNamespec(name).Group != process.ParseNamespec(names[i-1]).Group {
+			parts = append(parts, nil)
+		}
+		parts[len(parts)-1] = append(parts[len(parts)-1], name)
+	}
+	return parts
+}
+
+// awaitTurn waits for the turn of this node. It returns an error if the roll-out ends first.
+func (d *driver) awaitTurn(ctx context.Context, r *rollout.Rollout) error {
+	hasTurn := false
+	d.watchPhase(ctx, r, func(_ *snapshot, latest *rollout.Rollout) bool {
+		hasTurn = !latest.IsAheadOfTurn(d.deps.NodeName)
+		return hasTurn
+	})
+	if !hasTurn {
+		<-ctx.Done() // The core cancels a Try task whose phase has ended.
+	}
+	return ctx.Err()
+}
+
+// awaitPreludeKnown waits until all nodes have created the new processes of the prelude, so that the Master can choose
+// among all the nodes that the rules allow.
+func (d *driver) awaitPreludeKnown(ctx context.Context, r *rollout.Rollout) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	err := errors.New("the roll-out has ended")
+	d.watchPhase(ctx, r, func(_ *snapshot, latest *rollout.Rollout) bool {
+		err = d.checkPreludeKnown(latest)
+		return err == nil
+	})
+	return err
+}
+
+// checkPreludeKnown returns an error if a node that takes part lacks a new process of the prelude.
+func (d *driver) checkPreludeKnown(r *rollout.Rollout) error {
+	v := d.view()
+	for _, start := range r.Prelude.Starts {
+		p := v.Process(process.ParseNamespec(start.Name))
+		lacksProcess := func(node string) bool { return r.TakesPart(node) && (p == nil || p.At(d.identifier(node)) == nil) }
+		if i := slices.IndexFunc(start.Nodes, lacksProcess); i >= 0 {
+			return fmt.Errorf("%s has not added %s; supervisorctl doctor may say why", start.Nodes[i], start.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,205 @@
+package leases
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+)
+
+const (
+	linkPath = "/cluster/leases/link"
+	// messagesPath accepts a JSON list of lease messages from older daemons, which do not support persistent
+	// links.
+	messagesPath = "/cluster/leases"
+	// linkRetry is how long to wait before trying again to open a persistent link to a node that did not
+	// support it.
+	linkRetry = time.Minute
+	// postTimeout limits a request to messagesPath.
+	postTimeout = lease.FormerDefault
+)
+
+// nickOf returns the nickname of the node that sent a request, or "" if the node is unknown or another node
+// owns that nickname.
+func (p *Part) nickOf(r *http.Request) string {
+	if from := p.deps.Cluster.View().Instance(gossip.PeerOf(r.Context())); from != nil && from.NickOwner == "" {
+		return from.Nick
+	}
+	return ""
+}
+
+func (p *Part) receiveLink(w http.ResponseWriter, r *http.Request) {
+	link, err := p.deps.Cluster.AcceptLink(w, r)
+	if err != nil {
+		return
+	}
+	defer link.Close()
+	defer context.AfterFunc(r.Context(), func() { link.Close() })()
+	defer context.AfterFunc(p.running, func() { link.Close() })()
+	for {
+		data, err := link.Receive()
+		if err != nil {
+			return
+		}
+		if m, err := lease.Decode(p.nickOf(r), data); err == nil && m.From != "" {
+			p.handleMessage(m)
+		}
+	}
+}
+
+func (p *Part) receiveBatch(w http.ResponseWriter, r *http.Request) {
+	var messages []lease.Message
+	if err := json.NewDecoder(r.Body).Decode(&messages); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	if from := p.nickOf(r); from == "" || slices.ContainsFunc(messages,
+		func(m lease.Message) bool { return m.From != from }) {
+		http.Error(w, "the sender is not known under this nick: "+
+			"check that each node has a unique name", http.StatusConflict)
+		return
+	}
+	for _, m := range messages {
+		p.handleMessage(m)
+	}
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// handleMessage passes a message from another node to the core. A message that arrives before the loop runs is
+// dropped, and the sender repeats it.
+func (p *Part) handleMessage(m lease.Message) {
+	p.wake()
+	if d := p.driver.Load(); d != nil {
+		d.step(func() { d.core.Receive(now(), m) })
+	}
+}
+
+// senders runs one sending goroutine per node, so that an unresponsive node does not delay the messages to
+// other nodes.
+type senders struct {
+	*Part
+	queues map[string]chan lease.Message
+	work   sync.WaitGroup
+}
+
+// maxQueuedMessages is how many messages may wait to be sent to one node. Further messages are dropped.
+const maxQueuedMessages = 64
+
+func (s *senders) send(messages []lease.Message) {
+	for _, m := range messages {
+		queue := s.queues[m.To]
+		if queue == nil {
+			if !hasNick(s.deps.Cluster.View(), m.To) {
+				continue
+			}
+			queue = make(chan lease.Message, maxQueuedMessages)
+			s.queues[m.To] = queue
+			s.work.Go(func() { s.serve(m.To, queue) })
+		}
+		select {
+		case queue <- m:
+		default:
+		}
+	}
+}
+
+// dropForgotten ends the goroutines for the nodes that have left the cluster for good.
+func (s *senders) dropForgotten(view *cluster.View) {
+	for nick, queue := range s.queues {
+		if !hasNick(view, nick) {
+			close(queue)
+			delete(s.queues, nick)
+		}
+	}
+}
+
+func hasNick(view *cluster.View, nick string) bool {
+	return len(view.InstancesWithNick(nick)) > 0
+}
+
+func (s *senders) serve(nick string, queue chan lease.Message) {
+	to := route{node: s.deps.Cluster}
+	defer to.close()
+	for m := range queue {
+		to.ackTimeout = min(s.duration()/5, 2*time.Second)
+		batch := []lease.Message{m}
+		for len(queue) > 0 {
+			batch = append(batch, <-queue)
+		}
+		view := to.node.View()
+		for _, i := range view.InstancesWithNick(nick) {
+			// A deaf node is the other side of a split. If it heard the leader, it would count on a majority that never
+			// receives its requests.
+			isDeaf := slices.Contains(view.Self.Modes.Deaf, i.Identifier)
+			if i.NickOwner == "" && !isDeaf {
+				to.send(i.Identifier, batch)
+			}
+		}
+	}
+}
+
+// route is the connection to one node. It ignores send errors, because Raft recovers from lost messages.
+type route struct {
+	node          *clusternode.Cluster
+	ackTimeout    time.Duration
+	identifier    string
+	link          *gossip.Link
+	linkRefusedAt time.Time // linkRefusedAt is when the node last turned out not to support links.
+}
+
+func (r *route) send(identifier string, batch []lease.Message) {
+	var encoded [][]byte
+	for _, m := range batch {
+		encoded = append(encoded, m.Encode())
+	}
+	if r.link != nil && r.identifier == identifier && r.link.Send(encoded...) == nil {
+		return
+	}
+	r.close()
+	if time.Since(r.linkRefusedAt) > linkRetry {
+		var err error
+		r.link, err = r.node.OpenLink(identifier, linkPath, r.ackTimeout)
+		if err == nil {
+			r.identifier = identifier
+			_ = r.link.Send(encoded...)
+		}
+		if !errors.Is(err, gossip.ErrNoLink) {
+			return
+		}
+		r.linkRefusedAt = time.Now()
+	}
+	body, _ := json.Marshal(batch) // Marshal cannot fail: messages contain only strings and numbers.
+	ctx, cancel := context.WithTimeout(context.Background(), postTimeout)
+	defer cancel()
+	_ = r.node.Post(ctx, identifier, messagesPath, body)
+}
+
+func (r *route) close() {
+	if r.link != nil {
+		r.link.Close()
+		r.link = nil
+	}
+}
+
+func (s *senders) close() {
+	for _, queue := range s.queues {
+		close(queue)
+	}
+	done := make(chan struct{})
+	go func() {
+		s.work.Wait()
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-time.After(resignTime):
+	}
+}

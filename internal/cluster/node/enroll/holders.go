@@ -1,0 +1,279 @@
+package enroll
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/lib/disk"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
+)
+
+var (
+	errEarlierRelease = errors.New("its release of supvisors cannot hand over or receive the key of the " +
+		"certificate authority")
+	errRemovedSigner = errors.New("this node was removed from its cluster, and enrolls no hosts: " +
+		"ask a member of the cluster for a join token")
+)
+
+// holderRequest asks a node which members have the CA key.
+type holderRequest struct {
+	// Key is the CA key in PEM, if the receiver is to store it first.
+	Key string `json:"key,omitempty"`
+}
+
+// holderResponse has the result of [certs.Shared.Holders], after the sender has checked its own disk.
+type holderResponse struct {
+	Holders map[string]certs.Member `json:"holders"`
+}
+
+// hasAuthorityKey reports whether the CA key is on this node's disk.
+func (k *Manager) hasAuthorityKey() bool {
+	_, err := certs.OpenAuthority(k.folder.Path(""))
+	return err == nil
+}
+
+// isRetired reports whether this node was removed from a cluster that continues without it.
+func (k *Manager) isRetired() bool { return k.IsRemoved() && len(k.Remaining()) > 0 }
+
+// CheckKeyFile schedules a check whether a user has added or deleted the CA key. It never blocks.
+func (k *Manager) CheckKeyFile() {
+	wakeup.Send(k.keyCheckWanted)
+}
+
+// runKeyChecks performs the checks that CheckKeyFile schedules, until ctx ends. A node that was removed in its
+// absence gives up the key here.
+func (k *Manager) runKeyChecks(ctx context.Context) {
+	for {
+		select {
+		case <-k.keyCheckWanted:
+		case <-ctx.Done():
+			return
+		}
+		k.publishHolding()
+		if err := k.ReleaseAuthority(ctx); err != nil {
+			k.log.Debug("this removed node keeps the key of the authority", "error", err)
+		}
+	}
+}
+
+// publishHolding checks the key file and calls listAsHolder, unless the entry may belong to another host.
+func (k *Manager) publishHolding() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	known, exists := k.Shared().Nodes[k.Node.Key()]
+	if exists && known.HasSameEndpoint(k.self()) && k.ExclusionReason() == nil {
+		k.listAsHolder(k.hasAuthorityKey())
+	}
+}
+
+// listAsHolder publishes whether this node has the CA key. The caller must hold k.mu.
+func (k *Manager) listAsHolder(isHolder bool) {
+	self := k.self()
+	self.Authority = isHolder
+	k.me.Store(&self)
+	if m, isListed := k.Shared().Nodes[k.Node.Key()]; isListed && m.Authority != isHolder {
+		m.Authority = isHolder
+		m.Change++
+		k.store(k.Shared().With(k.Node.Key(), m))
+		k.announce()
+	}
+}
+
+// serveHolderRequest answers the node with the given nick. Its certificate may have expired.
+func (k *Manager) serveHolderRequest(w http.ResponseWriter, request holderRequest, nick string) {
+	err := k.ExclusionReason()
+	if err == nil && request.Key != "" {
+		err = k.acceptAuthorityKey([]byte(request.Key), nick)
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusConflict)
+		return
+	}
+	k.publishHolding()
+	reply(w, message{HolderResponse: &holderResponse{Holders: k.Shared().Holders()}})
+}
+
+// acceptAuthorityKey stores the CA key durably. It bypasses the Folder, which would keep a second copy.
+func (k *Manager) acceptAuthorityKey(key []byte, from string) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.IsRemoved() {
+		return errRemovedSigner
+	}
+	if err := certs.CheckAuthorityKey(k.Node.Authority(), key); err != nil {
+		return err
+	}
+	if err := disk.Replace(k.folder.Path(certs.AuthorityKey), key, 0o600); err != nil {
+		return err
+	}
+	k.log.Info("this node has received the key of the authority", "from", from)
+	return nil
+}
+
+// askForHolders sends request to the node at address, and returns the holders that it names.
+func (k *Manager) askForHolders(
+	ctx context.Context, settings *tls.Config, address string, request holderRequest,
+) (map[string]certs.Member, error) {
+	data, err := post(ctx, settings, address, Path, message{HolderRequest: &request})
+	if err != nil {
+		return nil, err
+	}
+	var response message
+	if err := response.read(data); err != nil {
+		return nil, err
+	}
+	if response.HolderResponse == nil {
+		return nil, errEarlierRelease
+	}
+	return response.HolderResponse.Holders, nil
+}
+
+// A holding is a member's response that says whether the member has the CA key.
+type holding struct {
+	key      string
+	member   certs.Member
+	isHolder bool
+	err      error
+}
+
+// askMember sends request to the member with the given key, and to no other node that may have its address.
+func (k *Manager) askMember(ctx context.Context, key string, request holderRequest) holding {
+	m := k.Shared().Nodes[key]
+	holders, err := k.askForHolders(ctx, k.Node.ClientFor(key), m.Address, request)
+	entry, isHolder := holders[key]
+	if isHolder && k.mergeShared(certs.Shared{}.With(key, entry)) {
+		k.announce()
+	}
+	return holding{key: key, member: m, isHolder: isHolder, err: err}
+}
+
+// surveyMembers asks the other remaining members whether they have the CA key. The oldest member comes first.
+func (k *Manager) surveyMembers(ctx context.Context) []holding {
+	members := k.Shared().Nodes
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(members)), func(key string) bool {
+		return key == k.Node.Key() || members[key].Removed
+	})
+	answers := make([]holding, len(keys))
+	var all sync.WaitGroup
+	for i, key := range keys {
+		all.Go(func() { answers[i] = k.askMember(ctx, key, holderRequest{}) })
+	}
+	all.Wait()
+	slices.SortStableFunc(answers, func(a, b holding) int { return cmp.Compare(a.member.Joined, b.member.Joined) })
+	return answers
+}
+
+// isEarlierHolder reports whether the member runs an earlier release, and had the CA key when it started.
+func (h holding) isEarlierHolder() bool {
+	return errors.Is(h.err, errEarlierRelease) && h.member.Authority
+}
+
+// HandOverAuthority prepares the removal of the running node with the given identifier, and returns an error if the
+// cluster would lose the CA key. If this node is leaving, it hands over the key unless a reachable member has it.
+// Any other node does the same when it is asked to leave, provided that its release supports the handover.
+func (k *Manager) HandOverAuthority(ctx context.Context, identifier string) error {
+	if identifier != k.self().Identifier {
+		return k.checkCanHandOver(ctx, identifier)
+	}
+	if !k.hasAuthorityKey() || k.ExclusionReason() != nil || len(k.Remaining()) == 0 {
+		return nil
+	}
+	answers := k.surveyMembers(ctx)
+	if slices.ContainsFunc(answers, holding.isEarlierHolder) {
+		return nil
+	}
+	return k.ensureOtherHolder(ctx, answers)
+}
+
+// checkCanHandOver returns an error if the node with the given identifier is the last reachable holder and runs an
+// earlier release.
+func (k *Manager) checkCanHandOver(ctx context.Context, identifier string) error {
+	isListedHolder := func(m certs.Member) bool { return m.Identifier == identifier && m.Authority }
+	if k.hasAuthorityKey() || !slices.ContainsFunc(k.Remaining(), isListedHolder) {
+		return nil
+	}
+	for _, answer := range k.surveyMembers(ctx) {
+		if answer.member.Identifier == identifier {
+			if !errors.Is(answer.err, errEarlierRelease) {
+				return nil
+			}
+		} else if answer.isHolder || answer.isEarlierHolder() {
+			return nil
+		}
+	}
+	return fmt.Errorf("it alone has the key of the authority, and %w: upgrade it first, or copy %s to another node",
+		errEarlierRelease, certs.AuthorityKey)
+}
+
+// ensureOtherHolder returns nil after another member has confirmed that the CA key is on its disk. If none has the
+// key, the first one that can store it gets it.
+func (k *Manager) ensureOtherHolder(ctx context.Context, answers []holding) error {
+	if k.Node.IsRotating() { // The holders may have different keys.
+		return errors.New("the authority is being replaced: let supervisorctl rotate-authority finish, or run it again")
+	}
+	if slices.ContainsFunc(answers, func(h holding) bool { return h.isHolder }) {
+		return nil
+	}
+	key, err := os.ReadFile(k.folder.Path(certs.AuthorityKey))
+	if err != nil {
+		return err
+	}
+	var failures []string
+	for _, answer := range answers {
+		if answer.err == nil {
+			answer = k.askMember(ctx, answer.key, holderRequest{Key: string(key)})
+		}
+		if answer.isHolder {
+			k.log.Info("the key of the authority was handed over", "to", answer.member.Nick)
+			return nil
+		}
+		failures = append(failures, fmt.Sprintf("%s (%v)", answer.member.Nick, cmp.Or(answer.err, certs.ErrNoAuthority)))
+	}
+	return fmt.Errorf("it has the key of the authority, and no other member can take it: %s; "+
+		"repair or upgrade one of them, or copy %s there and restart its daemon",
+		strings.Join(failures, ", "), certs.AuthorityKey)
+}
+
+// ReleaseAuthority deletes the CA key if this node was removed, once a remaining member has confirmed its own copy.
+// A removed node confirms nothing, so two holders that leave at the same time cannot rely on each other.
+func (k *Manager) ReleaseAuthority(ctx context.Context) error {
+	if !k.isRetired() || k.ExclusionReason() != nil || !k.hasAuthorityKey() {
+		return nil
+	}
+	if err := k.ensureOtherHolder(ctx, k.surveyMembers(ctx)); err != nil {
+		return err
+	}
+	if err := disk.Remove(k.folder.Path(certs.AuthorityKey)); err != nil {
+		return err
+	}
+	k.log.Info("this removed node has deleted its copy of the key of the authority")
+	k.publishHolding()
+	return disk.SyncDir(k.folder.Path(""))
+}
+
+// renewThrough renews an expired certificate at the holders that the node at address names. The CA key may have moved
+// to a node that joined in this node's absence, and an expired certificate does not get the shared state.
+func (k *Manager) renewThrough(ctx context.Context, address string) {
+	if time.Now().Before(k.Node.ExpiresAt()) {
+		return
+	}
+	holders, err := k.askForHolders(ctx, k.Node.Client(), address, holderRequest{})
+	if err != nil {
+		k.log.Debug("cannot ask a node who has the key of the authority", "address", address, "error", err)
+		return
+	}
+	delete(holders, k.Node.Key())
+	k.mergeShared(certs.Shared{Nodes: holders})
+	k.syncAll(ctx, slices.Collect(maps.Values(holders)))
+}

@@ -1,0 +1,352 @@
+package enroll
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/access/listener"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
+)
+
+// Folder stores files across restarts; *journal.Folder implements it. Reading a missing file returns an error
+// that matches [fs.ErrNotExist].
+type Folder interface {
+	Path(name string) string
+	Read(name string, check func([]byte) error) ([]byte, error)
+	Write(name string, data []byte) error
+	Load(name string, into any) error
+	Save(name string, from any) error
+}
+
+// TokensFile stores the join tokens that this node has issued.
+const TokensFile = "join-tokens.json"
+
+type tokensRecord struct {
+	Tokens certs.Tokens `json:"tokens"`
+}
+
+// Manager maintains the certificate and the shared cluster state of a running node. Its methods are safe for
+// concurrent use.
+type Manager struct {
+	// Node holds this node's certificate and verifies the certificates of peers.
+	Node *certs.Node
+	// Conns tracks the connections with peers. The Manager closes those that Node no longer trusts.
+	Conns *listener.PeerConns
+	// IsTokenRevoked reports whether an API token is revoked, which revokes the join tokens that it has made. It may be
+	// nil, and must be set before the Manager is used.
+	IsTokenRevoked func(caller.TokenID) bool
+	// FetchChecksum returns the [Manager.Checksum] of a running peer. It may be nil, and must be set before the Manager
+	// is used.
+	FetchChecksum func(ctx context.Context, identifier string) (string, error)
+	// KeptConns sends requests to running peers, by identifier, over connections that stay open. It must verify the
+	// peers with Node. It may be nil, and must be set before the Manager is used.
+	KeptConns http.RoundTripper
+
+	folder  Folder
+	log     *slog.Logger
+	changed func(certs.Shared)
+	shared  atomic.Pointer[certs.Shared]
+	history history
+	// announceWanted holds a token when the shared state must be sent to peers.
+	announceWanted chan struct{}
+	// hasUrgentNews is true if the next announcement does more than forward joins.
+	hasUrgentNews atomic.Bool
+	// isForwardPending is true while mergeAndForward delays an announcement.
+	isForwardPending atomic.Bool
+	// rotationLock holds a token while this node rotates the gossip secret.
+	rotationLock chan struct{}
+	// clockChanged holds a token when the wall clock has jumped.
+	clockChanged chan struct{}
+	// keyCheckWanted holds a token when the file with the CA key must be checked.
+	keyCheckWanted chan struct{}
+	// runID is a random ID by which this daemon recognizes that a request has reached itself and not a clone.
+	runID string
+
+	// SetSelf sets me and isRunning. SetAddress later updates the address in me.
+	me        atomic.Pointer[certs.Member]
+	isRunning func(identifier string) bool
+
+	// prepared is the result of the last PrepareRotation, until RotateAuthority takes it.
+	prepared atomic.Pointer[rotationPlan]
+	// estranged maps the addresses of nodes with an unknown authority to their *x509.Certificate.
+	estranged sync.Map
+
+	// appCheck is set by SetAppCheck.
+	appCheck atomic.Pointer[AppCheck]
+	// interrupted distinguishes newcomers of release 0.1 from those of 0.2, whose requests look the same.
+	interrupted interruptedHosts
+
+	// claimMu serializes claims to this node's entry in the shared state; see claimIdentity.
+	claimMu sync.Mutex
+	// rejectedSince is when peers began to reject this node's claim to its key.
+	rejectedSince time.Time
+	// claimWanted holds a token when the shared state lists this node's key under another name or address.
+	claimWanted chan struct{}
+	// copyOf is the node that this host was cloned from, or nil if this host is not a copy.
+	copyOf atomic.Pointer[certs.Member]
+
+	// mustLeave and leaveWanted are the results of MustLeave and LeaveWanted.
+	mustLeave   atomic.Bool
+	leaveWanted chan struct{}
+
+	// mu serializes changes of the shared state and of the files, and guards copies.
+	mu sync.Mutex
+	// copies holds the cloned hosts that have reported to this node, keyed by identifier.
+	copies map[string]knownCopy
+}
+
+// Open loads the identity of a node from folder. The error matches [fs.ErrNotExist] if the node has none. If
+// the certificate is due for renewal and this node has the CA key, Open renews it.
+func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
+	files := map[string][]byte{}
+	for _, name := range []string{certs.AuthorityCert, certs.NodeCert, certs.NodeKey} {
+		data, err := folder.Read(name, certs.CheckPEM)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		files[name] = data
+	}
+	var s certs.Shared
+	if err := folder.Load(certs.SharedFile, &s); err != nil {
+		return nil, err
+	}
+	node, err := certs.NewNode(files[certs.AuthorityCert], files[certs.NodeCert], files[certs.NodeKey])
+	if err != nil {
+		return nil, err
+	}
+	k := &Manager{
+		Node:           node,
+		Conns:          listener.NewPeerConns(node.IsTrusted),
+		folder:         folder,
+		log:            logger,
+		changed:        func(certs.Shared) {},
+		announceWanted: make(chan struct{}, 1),
+		rotationLock:   make(chan struct{}, 1),
+		clockChanged:   make(chan struct{}, 1),
+		keyCheckWanted: make(chan struct{}, 1),
+		claimWanted:    make(chan struct{}, 1),
+		leaveWanted:    make(chan struct{}, 1),
+		runID:          rand.Text(),
+		isRunning:      func(string) bool { return false },
+		copies:         map[string]knownCopy{},
+	}
+	k.shared.Store(&s)
+	node.Revoked = func(key string) bool {
+		_, revoked := k.Shared().Revoked[key]
+		return revoked
+	}
+	node.Unlisted = func(key string) bool { return k.Shared().IsUnlisted(key) }
+	if k.isRenewalDue() {
+		k.renewLocally()
+	}
+	return k, nil
+}
+
+// Shared returns this node's current copy of the shared cluster state.
+func (k *Manager) Shared() certs.Shared { return *k.shared.Load() }
+
+// SetSelf sets the name and address of this node, and installs two callbacks. The running callback reports
+// whether this node currently sees the node with an identifier. The changed callback is called with the current
+// state and after each change. It may call ExclusionReason, and must not block.
+func (k *Manager) SetSelf(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	self.Authority = k.hasAuthorityKey()
+	s := k.Shared()
+	known, exists := s.Nodes[k.Node.Key()]
+	self.Checked = !exists || known.Checked || k.Node.IsIssuedFor(self)
+	self.Joined = known.Joined
+	self.Removed = known.Removed
+	k.me.Store(&self)
+	k.isRunning = running
+	k.changed = changed
+	// If the key is listed under another name or address, claimIdentity updates the entry later instead.
+	if k.ExclusionReason() == nil && !k.loadCopyRecord() && (!exists || known.HasSameEndpoint(self)) {
+		self.Change = known.Change
+		if self != known {
+			self.Change++
+			k.store(s.With(k.Node.Key(), self))
+			return
+		}
+	}
+	changed(s)
+}
+
+// SetAddress records a new address for this node and schedules publishing it to the peers.
+func (k *Manager) SetAddress(address string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	self := k.self()
+	self.Address = address
+	k.me.Store(&self)
+	k.requestClaim()
+}
+
+// self returns the entry that this node wants to have in the shared state. It is the zero value before SetSelf.
+func (k *Manager) self() (self certs.Member) {
+	if me := k.me.Load(); me != nil {
+		self = *me
+	}
+	return self
+}
+
+// requestClaim makes runClaims claim this node's name and address again. It never blocks.
+func (k *Manager) requestClaim() {
+	wakeup.Send(k.claimWanted)
+}
+
+// store replaces and persists the shared state, calls the changed callback, and disconnects revoked nodes. The caller
+// must hold k.mu.
+func (k *Manager) store(s certs.Shared) {
+	k.shared.Store(&s)
+	if err := k.folder.Save(certs.SharedFile, s); err != nil {
+		k.log.Error("cannot save the shared cluster state", "error", err)
+	}
+	k.changed(s)
+	k.Conns.CloseDistrusted()
+}
+
+// mergeShared merges a peer's shared state into the local state, and reports whether the local state changed.
+func (k *Manager) mergeShared(other certs.Shared) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	other = k.withCurrentJoinRecords(other)
+	before := k.Shared()
+	merged, changed := before.Merge(before.RevokeLateEnrollments(k.withoutCopies(other)))
+	if changed {
+		k.store(merged.WithoutOldJoinRecords(time.Now()))
+		k.noticeRemoval(before)
+	}
+	if known, exists := merged.Nodes[k.Node.Key()]; exists && !known.HasSameEndpoint(k.self()) {
+		k.requestClaim()
+	}
+	return changed
+}
+
+// update replaces the shared state with the result of f, unless f returns an error.
+func (k *Manager) update(f func(certs.Shared) (certs.Shared, error)) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	s, err := f(k.Shared())
+	if err == nil {
+		k.store(s)
+	}
+	return err
+}
+
+// JoinToken issues a join token that is valid for the given duration and number of uses. If this node does not
+// have the CA key, the error matches [certs.ErrNoAuthority] and names a node that has the key.
+func (k *Manager) JoinToken(expires time.Duration, uses int) (string, error) {
+	if k.isRetired() {
+		return "", errRemovedSigner
+	}
+	if _, err := certs.OpenAuthority(k.folder.Path("")); err != nil {
+		if errors.Is(err, certs.ErrNoAuthority) {
+			err = fmt.Errorf("%w%s", err, k.signerHint())
+		}
+		return "", err
+	}
+	if k.Node.IsRotating() {
+		return "", errRotationUnfinished
+	}
+	now := time.Now()
+	secret := ""
+	err := k.withTokens(func(t certs.Tokens) (err error) {
+		secret, err = t.Add(certs.Grant{Until: now.Add(expires), Uses: uses}, now)
+		return err
+	})
+	token := certs.Token{Address: k.self().Address, CA: k.Node.Fingerprint(), Secret: secret}
+	if origin := k.Node.Bundle().Origin(); origin != token.CA {
+		token.Origin = origin
+	}
+	return token.String(), err
+}
+
+func (k *Manager) signerHint() string {
+	for _, m := range k.Remaining() {
+		if m.Authority {
+			return ": ask " + m.Nick
+		}
+	}
+	return ", nor on any other member: supervisorctl rotate-authority makes a new one"
+}
+
+// withTokens loads the join tokens of this node, calls f, and saves and publishes the tokens if f succeeds.
+func (k *Manager) withTokens(f func(certs.Tokens) error) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	record := tokensRecord{certs.Tokens{}}
+	if err := k.folder.Load(TokensFile, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if record.Tokens == nil {
+		record.Tokens = certs.Tokens{}
+	}
+	if err := f(record.Tokens); err != nil {
+		return err
+	}
+	if err := k.folder.Save(TokensFile, record); err != nil {
+		return err
+	}
+	k.publishJoinRecords(record.Tokens.Records(k.Node.Key(), k.Shared().JoinTokens))
+	return nil
+}
+
+// Run renews the certificate when it is due and propagates changes of the shared state, until ctx ends.
+func (k *Manager) Run(ctx context.Context) {
+	k.publishStoredTokens()
+	k.HandleTokenChange()
+	var work sync.WaitGroup
+	work.Go(func() { k.runAnnouncements(ctx) })
+	work.Go(func() { k.runClaims(ctx) })
+	work.Go(func() { k.runKeyChecks(ctx) })
+	k.runRenewals(ctx)
+	work.Wait()
+}
+
+// message is the JSON body of both requests and responses at Path. Later releases may add fields.
+type message struct {
+	Shared *certs.Shared `json:"shared,omitempty"`
+	// Checksum identifies the sender's state, and shows that the sender understands a Delta in place of Shared.
+	Checksum string `json:"checksum,omitempty"`
+	Delta    *delta `json:"delta,omitempty"`
+	// Request is a certificate request in PEM, for a renewal.
+	Request string `json:"request,omitempty"`
+	// Certificate is the renewed certificate in PEM, in response to Request.
+	Certificate string `json:"certificate,omitempty"`
+	// Run is the sender's run ID. The response to such a request contains only the receiver's run ID.
+	Run string `json:"run,omitempty"`
+	// HolderRequest asks who has the CA key, or hands it over. An earlier release sends no HolderResponse.
+	HolderRequest  *holderRequest  `json:"holder_request,omitempty"`
+	HolderResponse *holderResponse `json:"holder_response,omitempty"`
+	// Copy describes the sender if the sender has found that it is a clone of another node.
+	Copy *certs.Member `json:"copy,omitempty"`
+	// RotationStep asks for a step in replacing the authority. The response has RotationStatus.
+	RotationStep   *rotationStep   `json:"rotation_step,omitempty"`
+	RotationStatus *rotationStatus `json:"rotation_status,omitempty"`
+	// TokenRequest asks for a join token, which the response has in Token.
+	TokenRequest *tokenRequest `json:"token_request,omitempty"`
+	Token        string        `json:"token,omitempty"`
+}
+
+func (m *message) read(data []byte) error {
+	err := json.Unmarshal(data, m)
+	if err == nil && m.Shared != nil {
+		err = m.Shared.Check()
+	}
+	if err == nil && m.Delta != nil {
+		err = m.Delta.Changes.Check()
+	}
+	return err
+}

@@ -1,0 +1,11 @@
+package authentication
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[tokenList](t, "tokens")
+}

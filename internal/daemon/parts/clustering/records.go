@@ -1,0 +1,27 @@
+package clustering
+
+import "github.com/supvisors/supvisors/internal/cluster"
+
+// recordsFile is the file in the state folder that stores the desired state of managed processes, for restore_state.
+const recordsFile = "managed.json"
+
+// loadRecords fills in what the cluster core needs for restore_state.
+func (r *resources) loadRecords(options *cluster.Config) {
+	options.RestoresState = r.Config.Supervisord.RestoreState
+	if !options.RestoresState {
+		return
+	}
+	// A missing file means that there are no records. The folder itself logs a file that is damaged or unreadable.
+	_ = r.State.Load(recordsFile, &options.Records)
+	options.LocalStarts = r.Supervisor.RecordedStarts()
+}
+
+func (r *resources) saveRecords(stored cluster.StoredRecords) { r.State.Keep(recordsFile, stored) }
+
+// discardUnusedRecords removes the file if this run of the daemon does not keep it up to date. Otherwise outdated stops
+// would apply when the option or the cluster is configured again.
+func (r *resources) discardUnusedRecords() {
+	if r.Config.Supvisors == nil || !r.Config.Supervisord.RestoreState {
+		r.State.Discard(recordsFile)
+	}
+}

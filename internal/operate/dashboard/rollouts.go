@@ -1,0 +1,62 @@
+package dashboard
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// followRollouts sends a client the latest roll-out of each set, app and release that its user may see, and then
+// every update, until ctx is done.
+func (d *Dashboard) followRollouts(ctx context.Context, user scope, to chan<- message) {
+	announced := map[string]int{} // the serial of the last roll-out for which announceOutput ran, by name
+	d.cfg.Rollouts.Watch(ctx, func(r ops.Rollout) {
+		if !user.isUnrestricted() && (r.Set != 0 || !d.hasRelease(ctx, r.Name)) {
+			return
+		}
+		event := "rollout"
+		if r.Set != 0 {
+			event = "set"
+		} else if isRunning(r) && announced[r.Name] != r.Serial {
+			announced[r.Name] = r.Serial
+			go d.announceOutput(ctx, r, to)
+		}
+		data, _ := rpc.AppendJSON(nil, r) // cannot fail, since r holds only strings and numbers
+		select {
+		case to <- message{event: event, data: data}:
+		case <-ctx.Done():
+		}
+	})
+}
+
+func isRunning(r ops.Rollout) bool { return r.State == rollout.Changing.State() }
+
+// announceOutput notifies a client whenever the commands of a roll-out have written output that its user may read,
+// until the roll-out ends. A page that shows the output then fetches it.
+func (d *Dashboard) announceOutput(ctx context.Context, r ops.Rollout, to chan<- message) {
+	last := ops.RolloutOutput{Rollout: r}
+	for isRunning(last.Rollout) {
+		var err error
+		last, err = d.cfg.Rollouts.FollowOutput(ctx, r.Name, r.Serial, len(last.Rollout.Lines), last.Cursor)
+		if err != nil { // The client has disconnected, or the daemon is stopping.
+			return
+		}
+		if len(last.Output) > 0 {
+			select {
+			case to <- message{event: "output", data: []byte("{}")}:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+// hasRelease reports whether an app or a release of this name exists, and the caller may see it.
+func (d *Dashboard) hasRelease(ctx context.Context, name string) bool {
+	if d.cfg.Rollouts == nil {
+		return false
+	}
+	_, err := d.cfg.Rollouts.Releases(ctx, []string{name})
+	return err == nil
+}

@@ -1,0 +1,243 @@
+package notify
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
+	"github.com/supvisors/supvisors/internal/state/history"
+)
+
+// turnPause is how long a node waits before it asks for the turn again.
+const turnPause = 2 * time.Second
+
+// errBusy means that another node is sending to the receiver.
+var errBusy = errors.New("another node is sending to this receiver")
+
+// An announcer sends the openings and closings of incidents to a receiver whose section does not list its events.
+type announcer struct {
+	part      *Part
+	receiver  *receiver
+	id        string
+	incidents *incidents
+	// adopted is signaled after the ledger has changed at the end of a turn.
+	adopted chan struct{}
+
+	// lastRecord is the ID of the last history record that was read.
+	lastRecord int
+	remote     remoteFailures
+	inherited  inheritance
+	waiting    backlog
+	// failed has the notices whose delivery has failed.
+	failed map[stageID]bool
+}
+
+// announce serves a receiver until ctx ends.
+func (p *Part) announce(ctx context.Context, r *receiver) {
+	a := &announcer{part: p, receiver: r, id: receiverID(r.Notify), adopted: make(chan struct{}, 1)}
+	a.incidents = newIncidents(p.nodes().self, p.progress.ledger(a.id))
+	a.lastRecord, _ = p.progress.position(r.Name)
+	a.inherited = p.progress.inherited[r.Name]
+	a.waiting = *p.newBacklog(ctx, r)
+	if v := p.topology.View(); v != nil {
+		v.UnreadFacts(&a.remote.lastFact) // Earlier failures do not concern a new receiver.
+	}
+	r.announcer.Store(a)
+
+	recorded := make(chan struct{}, 1)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		h := p.deps.History
+		for last := 0; h.Wait(ctx, last) == nil && wakeup.Sleep(ctx, batchDelay); {
+			last = h.Last()
+			wakeup.Send(recorded)
+		}
+	})
+	a.run(ctx, recorded)
+	watching.Wait()
+}
+
+// run observes after each change and at each deadline, and sends what is due.
+func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
+	changed, stop := a.part.deps.ProblemList.Watch()
+	defer stop()
+	views, stopViews := a.part.topology.WatchViews(1)
+	defer stopViews()
+	defer a.save()
+	var wakeAt, retryAt time.Time
+	for pause := firstRetry; ; {
+		var deadline <-chan time.Time
+		if !wakeAt.IsZero() {
+			deadline = time.After(time.Until(wakeAt))
+		}
+		select {
+		case <-views:
+			wakeup.Sleep(ctx, batchDelay)
+			a.remote.read(a.part.topology.View(), a.receiver.Notify)
+			// The end of an election need not change the list, but can show that an incident is gone.
+			if len(a.remote.pending) == 0 && !a.incidents.hasUnknown() {
+				continue
+			}
+		case record := <-a.receiver.masterAlarms:
+			a.remote.alarms = append(a.remote.alarms, record)
+		case <-changed:
+		case <-recorded:
+		case <-a.adopted:
+		case <-deadline:
+		case <-a.receiver.retryNow:
+			retryAt = time.Time{}
+		case <-ctx.Done():
+			return
+		}
+		isDeadline := !wakeAt.IsZero() && !time.Now().Before(wakeAt)
+		now := a.observe(ctx, isDeadline)
+		a.save()
+		observeAt, sendAt := a.incidents.schedule(now)
+		if !sendAt.IsZero() {
+			sendAt = timespec.Later(sendAt.Add(max(a.receiver.Gather, batchDelay)), retryAt)
+		}
+		wakeAt = timespec.Earlier(observeAt, sendAt)
+		// Send only at a deadline, which refreshes the list of problems. The cached list may be older than the failure.
+		if !isDeadline || sendAt.IsZero() || sendAt.After(now) || ctx.Err() != nil {
+			continue
+		}
+		switch err := a.sendInTurn(ctx, now); {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+			pause = firstRetry
+		case errors.Is(err, errBusy):
+			retryAt = time.Now().Add(turnPause)
+		default:
+			retryAt = time.Now().Add(a.part.logRetry(a.receiver, err, pause))
+			pause = min(2*pause, lastRetry)
+		}
+		wakeAt = time.Time{}
+		wakeup.Send(a.adopted) // The next round computes the new deadlines.
+	}
+}
+
+// observe passes the list and the new alarms to the incidents, and returns the time of the observation. It collects a
+// new list at a deadline, and for an alarm that is news to the receiver.
+func (a *announcer) observe(ctx context.Context, isDeadline bool) time.Time {
+	lister := a.part.deps.ProblemList
+	s := a.situation(lister.Latest())
+	alarms := a.readAlarms()
+	isNews := func(r history.Record) bool { return a.incidents.isNews(s.ofAlarm(r)) }
+	if isDeadline || slices.ContainsFunc(alarms, isNews) {
+		s = a.situation(lister.Refresh(ctx))
+	}
+	now := time.Now()
+	o := s.observation(a.receiver.Notify, alarms)
+	a.remote.addTo(&o, s, a.receiver.Notify)
+	a.incidents.observe(o, now)
+	return now
+}
+
+func (a *announcer) situation(list doctor.List) *situation {
+	return &situation{list: list, nodes: a.part.nodes(), programs: a.part.deps.Scheduler.View(), sent: a.incidents.ledger()}
+}
+
+// readAlarms returns the new history records of failures that concern the receiver.
+func (a *announcer) readAlarms() (alarms []history.Record) {
+	h, r := a.part.deps.History, a.receiver
+	last := h.Last()
+	if last == a.lastRecord {
+		return nil
+	}
+	filter := recordFilter{groups: r.Groups, when: r.When, names: r.Names, activeAlarms: map[string]string{}}
+	for _, record := range h.Select(history.Query{After: a.lastRecord}) {
+		last = max(last, record.ID)
+		if record.Result != history.ResultCancelled && filter.wants(&record) {
+			alarms = append(alarms, record)
+		}
+	}
+	a.lastRecord = last
+	return alarms
+}
+
+func (a *announcer) save() {
+	a.part.progress.keepLedger(a.receiver.Notify, a.incidents.ledger(), a.incidents.resumeAfter(a.lastRecord))
+}
+
+// sendInTurn sends the notices that were due at the last observation, unless another node has sent them.
+func (a *announcer) sendInTurn(ctx context.Context, observedAt time.Time) error {
+	turn := a.part.takeTurn(ctx, a.id)
+	if turn.IsBusy {
+		return errBusy
+	}
+	a.incidents.adopt(turn)
+	defer func() { // The turn must also end if a reread interrupts it.
+		a.part.askAll(context.WithoutCancel(ctx), peerRequest{Receiver: a.id, EndsTurn: true, Ledger: a.incidents.ledger()})
+	}()
+	q := peerRequest{Receiver: a.id}
+	for _, n := range a.incidents.due(observedAt) {
+		if n.closes != nil {
+			q.Closing = append(q.Closing, n.key)
+		}
+	}
+	reports, outdated := a.part.askAll(ctx, q)
+	for _, r := range reports {
+		a.incidents.adopt(r)
+	}
+	var news, known []notice
+	for _, n := range a.incidents.due(observedAt) {
+		if a.needsMessage(&n, outdated) {
+			news = append(news, n)
+		} else {
+			known = append(known, n)
+		}
+	}
+	a.incidents.settle(known, time.Now())
+	return a.send(news)
+}
+
+// needsMessage reports whether a notice must be sent. It need not if an earlier release has sent its event, either on
+// one of the outdated nodes or on this node before its upgrade.
+func (a *announcer) needsMessage(n *notice, outdated []string) bool {
+	switch {
+	case n.closes != nil:
+		return n.closes.Title != ""
+	case n.alarm != nil || n.event == config.NotifyProblem:
+		return true
+	}
+	return !slices.Contains(outdated, n.owner) && !a.inherited.covers(n)
+}
+
+// send delivers notices in one message, and settles those that need no further attempt.
+func (a *announcer) send(notices []notice) error {
+	var fresh []notice
+	a.waiting.failed, a.waiting.fresh = batch{}, batch{}
+	for _, n := range notices {
+		e := n.toEvent(a.incidents.self, time.Now())
+		if a.failed[n.stageID] {
+			a.waiting.failed.addEvent(e)
+		} else {
+			a.waiting.fresh.addEvent(e)
+			fresh = append(fresh, n)
+		}
+	}
+	var err error
+	if !a.waiting.empty() {
+		err = a.waiting.send()
+	}
+	switch {
+	case err == nil:
+		a.incidents.settle(notices, time.Now())
+		a.failed = nil
+	case a.waiting.failed.count < len(notices): // The fresh notices have overtaken the others.
+		a.incidents.settle(fresh, time.Now())
+	default:
+		a.failed = map[stageID]bool{}
+		for _, n := range notices {
+			a.failed[n.stageID] = true
+		}
+	}
+	return err
+}

@@ -1,0 +1,174 @@
+package notify
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/transit"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
+)
+
+const (
+	// peerPath is where the nodes agree on who sends a message.
+	peerPath = "/cluster/notifications"
+	// peerTimeout is how long a node waits for other nodes before it goes on without them.
+	peerTimeout = 3 * time.Second
+	// maxTurnWait is how long a node waits for the node that grants the turn to send. Without a turn, two nodes may
+	// send the same message.
+	maxTurnWait = 15 * time.Second
+	// maxPeerBytes limits a request and a report.
+	maxPeerBytes = 16 << 20
+)
+
+// errEarlierRelease means that a node does not serve peerPath.
+var errEarlierRelease = errors.New("the node runs an earlier release")
+
+// A requester sends signed requests to other nodes.
+type requester interface {
+	Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error)
+}
+
+// A peerRequest asks another node about one receiver.
+type peerRequest struct {
+	Node string `json:"node"`
+	// Receiver is the result of receiverID.
+	Receiver string `json:"receiver"`
+	// TakesTurn asks for the turn to send, and EndsTurn gives it back.
+	TakesTurn bool `json:"takes_turn,omitempty"`
+	EndsTurn  bool `json:"ends_turn,omitempty"`
+	// Closing has the keys of the incidents that the node is about to close.
+	Closing []string `json:"closing,omitempty"`
+	// Ledger is the node's ledger at the end of its turn.
+	Ledger ledger `json:"ledger,omitempty"`
+}
+
+// A report is the response to a peerRequest.
+type report struct {
+	// IsBusy means that another node has the turn.
+	IsBusy bool   `json:"busy,omitempty"`
+	Ledger ledger `json:"ledger,omitempty"`
+	// Recent has the keys of Closing that have not been quiet on the responding node.
+	Recent []string `json:"recent,omitempty"`
+}
+
+// receiverID identifies a receiver across nodes.
+func receiverID(n config.Notify) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", n.URL.Reveal(), n.CommandTemplate, n.Names))
+	return fmt.Sprintf("%s/%x", n.Name, sum[:4])
+}
+
+// servePeer handles peerPath.
+func (p *Part) servePeer(w http.ResponseWriter, r *http.Request) {
+	var q peerRequest
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxPeerBytes)).Decode(&q); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	_ = json.NewEncoder(w).Encode(p.respond(q)) // An error means that the peer has disconnected.
+}
+
+// respond answers a request of any node, including this one. It never waits for the disk.
+func (p *Part) respond(q peerRequest) (r report) {
+	// A granted turn comes with the ledger, which has the messages of all earlier turns.
+	if q.TakesTurn && !p.turns.take(q.Receiver, q.Node, p.nodes().isRunning, time.Now()) {
+		return report{IsBusy: true}
+	}
+	if q.EndsTurn {
+		defer p.turns.release(q.Receiver, q.Node)
+	}
+	for _, receiver := range *p.receivers.Load() {
+		switch a := receiver.announcer.Load(); {
+		case a == nil || a.id != q.Receiver:
+		case q.EndsTurn:
+			a.incidents.adopt(report{Ledger: q.Ledger})
+			wakeup.Send(a.adopted)
+		default:
+			r = report{Ledger: a.incidents.ledger(), Recent: a.incidents.recent(q.Closing, time.Now())}
+		}
+	}
+	return r
+}
+
+// ask sends a request to the node with that nick.
+func (p *Part) ask(ctx context.Context, all nodes, nick string, q peerRequest) (r report, err error) {
+	q.Node = all.self
+	if nick == all.self {
+		return p.respond(q), nil
+	}
+	body, err := json.Marshal(q)
+	if err != nil {
+		return r, err
+	}
+	resp, err := p.peers.Request(ctx, http.MethodPost, all.find(nick).Identifier, peerPath, body)
+	if err != nil {
+		return r, err
+	}
+	defer resp.Body.Close()
+	switch resp.StatusCode {
+	case http.StatusOK:
+		err = json.NewDecoder(io.LimitReader(resp.Body, maxPeerBytes)).Decode(&r)
+		return r, err
+	case http.StatusNotFound:
+		return r, errEarlierRelease
+	}
+	return r, fmt.Errorf("ask %s: %s", nick, resp.Status)
+}
+
+// takeTurn asks for the turn to send to a receiver. The first running node that responds decides. takeTurn retries
+// a slow node for up to maxTurnWait. Then this node sends anyway, because a duplicate message is better than none.
+func (p *Part) takeTurn(ctx context.Context, receiver string) report {
+	for end := time.Now().Add(maxTurnWait); ctx.Err() == nil && time.Now().Before(end); {
+		if r, isDecided := p.askForTurn(ctx, receiver); isDecided {
+			return r
+		}
+	}
+	return report{}
+}
+
+// askForTurn is one attempt of takeTurn. isDecided is false if it has timed out.
+func (p *Part) askForTurn(ctx context.Context, receiver string) (r report, isDecided bool) {
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	all := p.nodes()
+	for _, nick := range all.running() {
+		if r, err := p.ask(ctx, all, nick, peerRequest{Receiver: receiver, TakesTurn: true}); err == nil {
+			return r, true
+		}
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return report{}, false
+}
+
+// askAll sends a request to all running nodes. It returns their reports, and the nicks of the nodes that run an earlier
+// release.
+func (p *Part) askAll(ctx context.Context, q peerRequest) (reports []report, outdated []string) {
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	all := p.nodes()
+	nicks := all.running()
+	reports, outdated = make([]report, len(nicks)), make([]string, len(nicks))
+	var asking sync.WaitGroup
+	for i, nick := range nicks {
+		asking.Go(func() {
+			switch r, err := p.ask(ctx, all, nick, q); {
+			case err == nil:
+				reports[i] = r
+			case errors.Is(err, errEarlierRelease):
+				outdated[i] = nick
+			}
+		})
+	}
+	asking.Wait()
+	return reports, slices.DeleteFunc(outdated, func(nick string) bool { return nick == "" })
+}

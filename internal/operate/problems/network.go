@@ -1,0 +1,106 @@
+package problems
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// peerPath is the route on which nodes exchange their problems.
+	peerPath = "/cluster/problems"
+	// maxMessageSize limits a request and a response, in bytes.
+	maxMessageSize = 16 << 20
+)
+
+// clusterNetwork implements network with signed HTTP requests.
+type clusterNetwork struct{ *clusternode.Cluster }
+
+func (c clusterNetwork) rulesSum() string { return c.Rules.Sum() }
+
+func (c clusterNetwork) send(ctx context.Context, identifier string, q request) (response, error) {
+	body, err := json.Marshal(q)
+	if err != nil {
+		return response{}, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		c.awaitLoss(ctx, identifier)
+		cancel()
+	}()
+	resp, err := c.Request(ctx, http.MethodPost, identifier, peerPath, body)
+	if err != nil {
+		return response{}, err
+	}
+	defer resp.Body.Close()
+	switch {
+	case resp.StatusCode == http.StatusNotFound && q.Topic == topicReport:
+		return c.fetchLegacyRules(ctx, identifier)
+	case resp.StatusCode == http.StatusConflict:
+		return response{}, errNotMerger
+	case resp.StatusCode != http.StatusOK:
+		return response{}, &rpc.StatusError{Code: resp.StatusCode, Status: resp.Status}
+	}
+	var r response
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxMessageSize)).Decode(&r); err != nil {
+		return response{}, err
+	}
+	return r, nil
+}
+
+// awaitLoss returns when a peer is no longer running, or when ctx ends.
+func (c clusterNetwork) awaitLoss(ctx context.Context, identifier string) {
+	views := c.Watch(1)
+	defer views.Close()
+	for {
+		select {
+		case v := <-views.C:
+			if !isRunning(v, identifier) {
+				return
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// fetchLegacyRules returns the checksum of the rules of a node whose release sends no reports. Such a node sends the
+// notifications about its own problems itself.
+func (c clusterNetwork) fetchLegacyRules(ctx context.Context, identifier string) (r response, err error) {
+	value, err := c.Call(ctx, identifier, "ops.info")
+	info, _ := value.(rpc.Map)
+	member, _ := info.Get("rules")
+	if sum, isKnown := member.(string); isKnown {
+		r.Rules = &sum
+	}
+	return r, err
+}
+
+// peerHandler serves peerPath.
+func peerHandler(env *base.Env, e *exchange) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var q request
+		if err := json.NewDecoder(io.LimitReader(r.Body, maxMessageSize)).Decode(&q); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		env.AwaitOpen(r.Context())
+		result, err := e.serve(r.Context(), gossip.PeerOf(r.Context()), q)
+		switch {
+		case errors.Is(err, errNotMerger):
+			http.Error(w, err.Error(), http.StatusConflict)
+		case err != nil:
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		default:
+			_ = json.NewEncoder(w).Encode(result) // An error means that the peer has disconnected.
+		}
+	})
+}
