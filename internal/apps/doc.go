@@ -1,0 +1,9 @@
+// Package apps has no code. Its subfolders are the extension that ships versions to the nodes, and serves apps.
+//
+// Package rollout decides how a new version of a set of configuration files or of an app reaches the nodes, and package
+// deploy carries that out, with archive and appdir for the files. Package ingress serves the domains of apps, package
+// appdata keeps their data, and package run executes one-off commands.
+//
+// The core does not import these packages. It has only what every program may use, such as replicas and the parser of
+// an app's file.
+package apps
