@@ -23,6 +23,7 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/signals"
@@ -194,7 +195,7 @@ func (p *daemonProcess) runSessions(cfg *config.Config) error {
 		cfg, err = p.runSession(cfg)
 		switch {
 		case err != nil && len(p.fallbackConfigs) > 0:
-			p.logEarly(supervisor.LevelCritical,
+			p.logEarly(activitylog.LevelCritical,
 				"supervisord keeps its previous configuration: correct the files, then reload it")
 			cfg = p.fallbackConfigs[0]
 			p.fallbackConfigs = p.fallbackConfigs[1:]
@@ -237,13 +238,13 @@ func (p *daemonProcess) prepare(cfg *config.Config) error {
 	if p.ready != nil {
 		// Supervisor opens its log before it detaches, so the configured umask must not apply to the log file.
 		if o.Logfile != "" && o.Logfile != "syslog" {
-			if log, err := supervisor.OpenActivityLog(o, nil); err == nil {
+			if log, err := activitylog.Open(o, nil); err == nil {
 				log.Close()
 			}
 		}
 		if o.Directory != "" {
 			if err := os.Chdir(o.Directory); err != nil {
-				p.logEarly(supervisor.LevelCritical, fmt.Sprintf("can't chdir into '%s': %v", o.Directory, err))
+				p.logEarly(activitylog.LevelCritical, fmt.Sprintf("can't chdir into '%s': %v", o.Directory, err))
 			} else {
 				p.logEarly(slog.LevelInfo, fmt.Sprintf("set current directory: '%s'", o.Directory))
 			}
@@ -258,7 +259,7 @@ func (p *daemonProcess) dropPrivileges(o config.Supervisord) error {
 	root := os.Getuid() == 0
 	switch {
 	case o.User == "" && root:
-		p.logEarly(supervisor.LevelCritical,
+		p.logEarly(activitylog.LevelCritical,
 			"Supervisor is running as root.  Privileges were not dropped because no user is specified "+
 
 				"in the config file.  If you intend to run as root, you can set user=root in the config file to avoid this message.")

@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -37,7 +38,7 @@ func managedSession(t *testing.T, dir string) (*net.UnixConn, *session) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	log := &supervisor.ActivityLog{Logger: slog.New(slog.DiscardHandler)}
+	log := &activitylog.Log{Logger: slog.New(slog.DiscardHandler)}
 	sup, err := supervisor.New(cfg, supervisor.Deps{Log: log, Bus: event.NewBus()})
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/lib/build"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 )
 
 // writePIDFile writes the pid file for a session. The previous session's file is kept until this point, because
@@ -18,7 +19,7 @@ func (p *daemonProcess) writePIDFile(s *session) {
 		p.removePIDFile()
 	}
 	if err := supervisor.WritePIDFile(path); err != nil {
-		s.Log.Log(context.Background(), supervisor.LevelCritical, err.Error())
+		s.Log.Log(context.Background(), activitylog.LevelCritical, err.Error())
 		return
 	}
 	p.pidfile = path

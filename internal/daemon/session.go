@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -75,7 +76,7 @@ func (p *daemonProcess) runSession(cfg *config.Config) (next *config.Config, err
 	if cfg.Supervisord.NoDaemon && !cfg.Supervisord.Silent {
 		console = p.console
 	}
-	s.Log, err = supervisor.OpenActivityLog(cfg.Supervisord, console)
+	s.Log, err = activitylog.Open(cfg.Supervisord, console)
 	if err != nil {
 		return nil, fmt.Errorf("%w; set another file, or /dev/null, with [supervisord] logfile=", err)
 	}
@@ -83,7 +84,7 @@ func (p *daemonProcess) runSession(cfg *config.Config) (next *config.Config, err
 	p.flushEarlyLogs(s)
 	if err := s.open(saved); err != nil {
 		// The error is logged too, because a detached daemon has no stderr.
-		s.Log.Log(context.Background(), supervisor.LevelCritical, base.OneLine(err.Error()))
+		s.Log.Log(context.Background(), activitylog.LevelCritical, base.OneLine(err.Error()))
 		if saved == nil {
 			s.close(context.Background())
 		}

@@ -111,6 +111,9 @@ func (s *Supervisor) prepareAutoLog(spec *process.Spec, l process.LogSpec, chann
 	return path, s.autoLogs.run(func() error { return createAutoLog(path, access) })
 }
 
+// diskTimeout is how long the daemon waits for a disk to create a log file.
+const diskTimeout = 500 * time.Millisecond
+
 // diskQueue runs file operations one at a time, so that a hanging disk occupies one thread and delays one caller.
 // The zero value is ready to use.
 type diskQueue struct {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -28,7 +29,7 @@ func newBench(size int, names ...string) *bench {
 		server: "srv",
 		pool:   "ears",
 		size:   size,
-		log:    slog.New(NewActivityHandler(slog.LevelInfo, &b.logged)),
+		log:    slog.New(activitylog.NewHandler(slog.LevelInfo, &b.logged)),
 	}
 	for _, name := range names {
 		m := &member{name: name, protocol: event.NewListener()}

@@ -1,6 +1,7 @@
 // Package supervisor is the process manager of one node. It owns the process groups, starts and stops their
 // processes in Supervisor's order, and reports every change on the event bus and in the activity log. Each
-// process is run by an actor from package child; this package coordinates the actors.
+// process is run by an actor from package child; this package coordinates the actors. Package activitylog
+// writes the log.
 //
 // Start reading at the type [Supervisor], which documents the invariants and the locking.
 //
@@ -26,7 +27,6 @@
 //   - desired.go, jobs.go, clusterjobs.go, resume.go: persisted user requests and schedules.
 //   - trial*.go, stops.go: health-checked changes for roll-outs.
 //   - pool.go, dispatch.go, relay.go: event listener pools.
-//   - activity.go, log.go, lines.go: the daemon's own log.
 //   - logs.go, autolog.go, rotations.go, tap.go: the output of programs.
 //   - socket.go, sockets.go: listening sockets that children inherit.
 //   - saved.go, savedpool.go, handover.go: in-place upgrades.

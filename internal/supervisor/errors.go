@@ -24,17 +24,6 @@ var ErrNoSchedule = errors.New("it has no schedule")
 // ErrReplicaArgs is returned by StartProcessArgs for a replica, which would lose the arguments on its next node.
 var ErrReplicaArgs = errors.New("a replica takes no extra arguments; add them to the command option of its program")
 
-// NoFileError reports that there is no log file to read or clear. Path is empty if no file is configured.
-type NoFileError struct{ Path string }
-
-// Error implements error.
-func (e *NoFileError) Error() string {
-	if e.Path == "" {
-		return "no log file is configured"
-	}
-	return "no log file " + e.Path
-}
-
 // DependencyError reports that a start waits for a dependency that will not become ready unless a user
 // intervenes. The start request stays pending.
 type DependencyError struct {

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
+	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
 // maxPIDLength is an upper bound for the number of characters in a pid file.
@@ -76,7 +77,7 @@ func ClearChildLogs(dir, identifier string, owners ...int) []error {
 	case failed := <-done:
 		return failed
 	case <-ctx.Done():
-		return []error{fmt.Errorf("could not clear childlog dir: %s: %w", dir, errStuck)}
+		return []error{fmt.Errorf("could not clear childlog dir: %s: %w", dir, logfile.ErrDiskStuck)}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
@@ -95,7 +96,7 @@ func manyGroups(tb testing.TB) (apply func(n int), s *Supervisor) {
 	wanted := &config.Config{}
 	s, err := New(&config.Config{}, Deps{
 		Spawner: &fakeSpawner{},
-		Log:     &ActivityLog{Logger: slog.New(slog.DiscardHandler)},
+		Log:     &activitylog.Log{Logger: slog.New(slog.DiscardHandler)},
 		Bus:     event.NewBus(),
 		Reload:  func() (*config.Config, error) { return wanted, nil },
 	})

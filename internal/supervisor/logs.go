@@ -20,7 +20,7 @@ import (
 )
 
 // LogPath returns the path of the stdout or stderr log of a process. If the file was removed while the process
-// runs, LogPath creates a new file. It returns ErrBadName for an unknown process, and a *NoFileError if there
+// runs, LogPath creates a new file. It returns ErrBadName for an unknown process, and a *logfile.NoFileError if there
 // is no file.
 func (s *Supervisor) LogPath(ns process.Namespec, c event.Channel) (string, error) {
 	m, err := s.current.Load().find(ns)
@@ -31,13 +31,13 @@ func (s *Supervisor) LogPath(ns process.Namespec, c event.Channel) (string, erro
 	if c == event.Stderr {
 		path = m.logSpec().Stderr.File
 	}
-	if found, err := checkLogExists(path); err == nil || path == "" || m.Info().PID == 0 {
+	if found, err := logfile.ExistingPath(path); err == nil || path == "" || m.Info().PID == 0 {
 		return found, err
 	}
 	waitCtx, cancel := context.WithTimeout(context.Background(), replaceTimeout)
 	defer cancel()
 	_ = m.ReplaceLogs(waitCtx) // If this fails, the check below reports the missing file.
-	return checkLogExists(path)
+	return logfile.ExistingPath(path)
 }
 
 // replaceTimeout is how long LogPath waits for a removed log file to be recreated.
@@ -58,7 +58,7 @@ func (s *Supervisor) TailLog(
 	ns process.Namespec, c event.Channel, offset, length int64,
 ) (part *logfile.Part, next int64, overflow bool, err error) {
 	path, err := s.LogPath(ns, c)
-	var none *NoFileError
+	var none *logfile.NoFileError
 	if errors.As(err, &none) {
 		return nil, 0, false, nil
 	}
@@ -95,7 +95,7 @@ func (s *Supervisor) ReadMainLog(offset, length int64) (*logfile.Part, error) {
 	return logfile.Read(path, offset, length)
 }
 
-// ClearMainLog empties the activity log. It returns a *NoFileError if the log has no file.
+// ClearMainLog empties the activity log. It returns a *logfile.NoFileError if the log has no file.
 func (s *Supervisor) ClearMainLog() error { return s.deps.Log.Clear() }
 
 // ReopenLogs opens all log files again, as Supervisor does on SIGUSR2.

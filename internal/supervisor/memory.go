@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
@@ -25,7 +26,7 @@ func (s *Supervisor) watchMemory(m *proc) {
 // checkMemory restarts the processes that exceed their memory_restart limit. It rearms the timer unless no
 // process has a limit.
 func (s *Supervisor) checkMemory() {
-	defer logPanic(s.deps.Log.Logger, "memory_restart")
+	defer activitylog.RecoverPanic(s.deps.Log.Logger, "memory_restart")
 	watched := s.procsWithMemoryLimit()
 	if watched == nil {
 		return

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -209,7 +210,7 @@ func cancelStartAttempts(ctx context.Context, m *proc) {
 // removeStopped waits until an obsolete process has stopped and then removes it, unless it is wanted again by
 // then.
 func (s *Supervisor) removeStopped(m *proc) {
-	defer logPanic(s.deps.Log.Logger, "remove obsolete process "+m.namespec().String())
+	defer activitylog.RecoverPanic(s.deps.Log.Logger, "remove obsolete process "+m.namespec().String())
 	if m.spec.KeepsRunInDeploy() {
 		defer s.removeEmptyGroup(m.spec.Group)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -68,7 +69,7 @@ func newPool(
 func (p *pool) do(f func(*dispatcher)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	defer logPanic(p.log, "event listener pool "+p.dispatcher.pool)
+	defer activitylog.RecoverPanic(p.log, "event listener pool "+p.dispatcher.pool)
 	f(&p.dispatcher)
 	wakeup.Send(p.activity)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -248,7 +249,7 @@ func TestResultsArePrinted(t *testing.T) {
 
 func TestUnknownEventType(t *testing.T) {
 	_, err := New(&config.Config{Groups: []config.Group{listeners("ears", 1, []string{"NOISE"})}},
-		Deps{Spawner: &fakeSpawner{}, Bus: event.NewBus(), Log: &ActivityLog{}})
+		Deps{Spawner: &fakeSpawner{}, Bus: event.NewBus(), Log: &activitylog.Log{}})
 	if err == nil || !strings.Contains(err.Error(), `unknown event type "NOISE"`) {
 		t.Errorf("got %v", err)
 	}

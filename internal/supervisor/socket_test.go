@@ -16,6 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
@@ -35,7 +36,7 @@ func TestSharedSocketOfFastCGI(t *testing.T) {
 	} {
 		t.Run(c.URL, func(t *testing.T) {
 			log := &syncBuffer{}
-			s := &sharedSocket{config: c, log: slog.New(NewActivityHandler(slog.LevelInfo, log))}
+			s := &sharedSocket{config: c, log: slog.New(activitylog.NewHandler(slog.LevelInfo, log))}
 			first, err := s.Acquire()
 			if err != nil {
 				t.Fatal(err)

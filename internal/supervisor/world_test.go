@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -67,7 +68,7 @@ func inWorldOf(t *testing.T, cfg *config.Config, change func(*Deps), f func(*tes
 		w.sub = w.bus.Subscribe(10000, event.TypeEvent)
 		deps := Deps{
 			Spawner: w.spawner, Bus: w.bus, Notify: w.notify,
-			Log: &ActivityLog{Logger: slog.New(NewActivityHandler(slog.LevelInfo, w.log))},
+			Log: &activitylog.Log{Logger: slog.New(activitylog.NewHandler(slog.LevelInfo, w.log))},
 		}
 		if change != nil {
 			change(&deps)

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -31,7 +31,7 @@ type accountCommands struct {
 // accountCreator creates the system accounts of apps.
 type accountCreator struct {
 	children *child.System
-	log      *supervisor.ActivityLog
+	log      *activitylog.Log
 	// mu keeps the tools that create accounts from competing for the user database.
 	mu sync.Mutex
 }

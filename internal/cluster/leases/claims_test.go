@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
@@ -31,7 +31,7 @@ func newTestDriver(t *testing.T, dir string) *driver {
 		Env:     &base.Env{Config: &config.Config{Supvisors: &config.Supvisors{OwnershipLease: testLease}}},
 		Hooks:   &base.Hooks{},
 		State:   folder,
-		Cluster: &clusternode.Cluster{Log: &supervisor.ActivityLog{Logger: logger}},
+		Cluster: &clusternode.Cluster{Log: &activitylog.Log{Logger: logger}},
 	}
 	p := &Part{deps: deps, claims: map[string]*claim{}, histories: openHistoryStore(deps)}
 	p.policy.Store(&policy{})

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
@@ -32,7 +33,7 @@ type Env struct {
 	// start or restart.
 	PreviousVersion string
 
-	Log     *supervisor.ActivityLog
+	Log     *activitylog.Log
 	Bus     *event.Bus
 	Workers *heartbeat.Registry
 	// ManagerWorker reports the status of the process manager's loop.

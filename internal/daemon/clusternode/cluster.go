@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -25,7 +25,7 @@ import (
 type Cluster struct {
 	*node.Node
 	Options    cluster.Config
-	Log        *supervisor.ActivityLog
+	Log        *activitylog.Log
 	Statistics *stats.Collector
 	// Collector reports the status of the goroutine that collects Statistics.
 	Collector *heartbeat.Worker

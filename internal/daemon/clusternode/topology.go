@@ -5,7 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 )
 
 // Topology has the operations on the cluster that also have a meaning for a standalone daemon, so that their callers
@@ -25,7 +25,7 @@ type Topology interface {
 	// RulesSum returns the checksum of the rules, or "" on a standalone daemon.
 	RulesSum() string
 	// ReopenLog reopens the log of the cluster, unless the cluster writes to daemonLog.
-	ReopenLog(daemonLog *supervisor.ActivityLog) error
+	ReopenLog(daemonLog *activitylog.Log) error
 	// AnnounceShutdown informs the other nodes that this node is about to stop or restart.
 	AnnounceShutdown(restart bool, by caller.Caller)
 }
@@ -63,7 +63,7 @@ func (c clustered) LacksSecret() bool { return !c.HasSecret() }
 
 func (c clustered) RulesSum() string { return c.Rules.Sum() }
 
-func (c clustered) ReopenLog(daemonLog *supervisor.ActivityLog) error {
+func (c clustered) ReopenLog(daemonLog *activitylog.Log) error {
 	if c.Log == daemonLog {
 		return nil
 	}
@@ -79,5 +79,5 @@ func (standalone) WatchPeers(context.Context, func(*cluster.InstanceView, bool))
 func (standalone) RunningPeers() []string                                        { return nil }
 func (standalone) LacksSecret() bool                                             { return false }
 func (standalone) RulesSum() string                                              { return "" }
-func (standalone) ReopenLog(*supervisor.ActivityLog) error                       { return nil }
+func (standalone) ReopenLog(*activitylog.Log) error                              { return nil }
 func (standalone) AnnounceShutdown(bool, caller.Caller)                          {}

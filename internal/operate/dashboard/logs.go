@@ -15,7 +15,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/rpc"
@@ -83,7 +82,7 @@ func (d *Dashboard) readLog(ctx context.Context, node, name, channel string, par
 // yet.
 func (d *Dashboard) openLogHistory(name, channel string) (*logfile.History, error) {
 	path, err := d.logPath(name, channel)
-	var missing *supervisor.NoFileError
+	var missing *logfile.NoFileError
 	if errors.As(err, &missing) && missing.Path != "" {
 		return nil, nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -26,7 +27,7 @@ func running(tb testing.TB, spawner child.Spawner, groups ...config.Group) *supe
 	tb.Helper()
 	bus := event.NewBus()
 	s, err := supervisor.New(&config.Config{Groups: groups}, supervisor.Deps{Spawner: spawner, Bus: bus,
-		Log: &supervisor.ActivityLog{Logger: silent()}})
+		Log: &activitylog.Log{Logger: silent()}})
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -15,4 +15,5 @@
 //   - marks.go, timestamp.go, times.go: the times at which lines were written
 //   - format.go: the "time" and "json" line formats
 //   - syslog.go, forward.go, server.go: local and remote syslog
+//   - errors.go: the errors for a missing file and a hanging disk
 package logfile

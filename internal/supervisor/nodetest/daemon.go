@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
 )
@@ -113,7 +114,7 @@ func (d *daemon) newGeneration(saved *supervisor.Saved) (*generation, error) {
 		Spawner: i,
 		Bus:     bus,
 		Notify:  i.observe,
-		Log:     &supervisor.ActivityLog{Logger: slog.New(activity{i})},
+		Log:     &activitylog.Log{Logger: slog.New(activity{i})},
 		Reload:  n.load,
 		Node:    "node",
 		Syslog:  discardWriter{},

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -22,7 +23,7 @@ const waitTimeout = 20 * time.Second
 type Supervisor struct {
 	*supervisor.Supervisor
 	Bus     *event.Bus
-	Log     *supervisor.ActivityLog
+	Log     *activitylog.Log
 	Started *config.Config // Started is the configuration with which the Supervisor was created.
 	Dir     string         // Dir is the test's temporary directory, with symbolic links resolved.
 
@@ -44,7 +45,7 @@ func New(tb testing.TB, programs string, change func(*Supervisor, *supervisor.De
 	if err != nil {
 		tb.Fatal(err)
 	}
-	s.Log, err = supervisor.OpenActivityLog(s.Started.Supervisord, nil)
+	s.Log, err = activitylog.Open(s.Started.Supervisord, nil)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 )
 
 // exposures reports insecure settings of the configuration to the doctor command and to the log.
@@ -55,7 +55,7 @@ func (e *exposures) logNew(loaded *config.Config) {
 
 	if e.hadUsers && !deps.gate.RequiresLogin() {
 		for _, port := range deps.Config.PortsWithoutLogin() {
-			deps.Log.Log(context.Background(), supervisor.LevelCritical, "the last user of this node was removed: "+
+			deps.Log.Log(context.Background(), activitylog.LevelCritical, "the last user of this node was removed: "+
 				"Server '"+port.Section+"' running without any HTTP authentication checking")
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -145,12 +145,12 @@ func checkCluster(ctx context.Context, next *config.Config) error {
 }
 
 // openClusterLog opens the log file of [rpcinterface:supvisors]. For logfile=AUTO it returns the daemon's log.
-func openClusterLog(cfg *config.Config, daemonLog *supervisor.ActivityLog) (*supervisor.ActivityLog, error) {
+func openClusterLog(cfg *config.Config, daemonLog *activitylog.Log) (*activitylog.Log, error) {
 	o := cfg.Supvisors.Log
 	if !o.Own {
 		return daemonLog, nil
 	}
-	return supervisor.OpenActivityLog(config.Supervisord{
+	return activitylog.Open(config.Supervisord{
 		Logfile:     o.File,
 		LogMaxBytes: o.MaxBytes,
 		LogBackups:  o.Backups,

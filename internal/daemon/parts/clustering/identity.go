@@ -22,7 +22,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/setaside"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/state"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -44,7 +44,7 @@ func (p *IdentityPart) Open() error {
 		err = fmt.Errorf("it has no certificate in %s (run supvisors join to get one): %w", deps.State.Path(""), err)
 	}
 	if err != nil {
-		deps.Cluster.Log.Log(context.Background(), supervisor.LevelCritical,
+		deps.Cluster.Log.Log(context.Background(), activitylog.LevelCritical,
 			"this node does not participate in its cluster: "+base.OneLine(err.Error()))
 		deps.Joining.Standing = cluster.Withdrawn
 	}

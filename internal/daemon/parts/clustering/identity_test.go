@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/state"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 )
 
 func TestDoctorReportsExcludedNode(t *testing.T) {
@@ -43,7 +43,7 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 					State: folder,
 					Gate:  &auth.Gate{Tokens: &auth.Tokens{}},
 				},
-				Cluster: &clusternode.Cluster{Log: &supervisor.ActivityLog{Logger: slog.New(slog.DiscardHandler)}},
+				Cluster: &clusternode.Cluster{Log: &activitylog.Log{Logger: slog.New(slog.DiscardHandler)}},
 			}
 			if err := (&IdentityPart{deps: deps}).Open(); err != nil {
 				t.Fatal(err)

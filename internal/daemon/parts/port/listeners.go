@@ -31,6 +31,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -375,7 +376,7 @@ func (l *listeners) authenticatorOf(at *base.Listener) auth.Authenticator {
 func (l *listeners) logMissingLogins() {
 	for _, open := range l.list {
 		if !open.IsRESTOnly && !open.HasLogin() && (open.authenticator.Unix || !l.Gate.RequiresLogin()) {
-			l.Log.Log(context.Background(), supervisor.LevelCritical,
+			l.Log.Log(context.Background(), activitylog.LevelCritical,
 				"Server '"+open.Section+"' running without any HTTP authentication checking")
 		}
 	}

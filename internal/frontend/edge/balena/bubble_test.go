@@ -23,6 +23,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -91,7 +92,7 @@ func inBubble(t *testing.T, change func(*Config), f func(*testing.T, *bubble)) {
 		b.sup, err = supervisor.New(b.cfg, supervisor.Deps{
 			Spawner: childless{},
 			Bus:     bus,
-			Log:     &supervisor.ActivityLog{Logger: logger},
+			Log:     &activitylog.Log{Logger: logger},
 			Syslog:  io.Discard,
 			Reload:  load,
 			Notify:  notify,

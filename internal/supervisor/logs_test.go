@@ -6,27 +6,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
-
-func openLog(t *testing.T, o config.Supervisord) (*ActivityLog, *syncBuffer) {
-	t.Helper()
-	console := &syncBuffer{}
-	a, err := OpenActivityLog(o, console)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { a.Close() })
-	return a, console
-}
 
 // readPart reads and closes a part of a log. It returns "" if p is nil.
 func readPart(t *testing.T, p *logfile.Part) string {
@@ -49,123 +36,6 @@ func readFile(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(data)
-}
-
-// TestConsoleThatIsAFile checks that lines are written synchronously to a console that is a regular file.
-func TestConsoleThatIsAFile(t *testing.T) {
-	console, err := os.Create(filepath.Join(t.TempDir(), "console"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer console.Close()
-	a, err := OpenActivityLog(config.Supervisord{}, console)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer a.Close()
-	a.Error("this")
-	if got := readFile(t, console.Name()); !strings.HasSuffix(got, " ERRO this\n") {
-		t.Errorf("the console has %q", got)
-	}
-}
-
-func TestActivityLogFile(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "d.log")
-	a, console := openLog(t, config.Supervisord{
-		Logfile:     path,
-		LogMaxBytes: 150,
-		LogBackups:  1,
-		LogLevel:    slog.LevelInfo,
-	})
-	a.Debug("not this")
-	a.Info("first")
-	if got, err := a.Path(); err != nil || got != path {
-		t.Errorf("Path: %s, %v", got, err)
-	}
-	if got := readFile(t, path); !strings.HasSuffix(got, " INFO first\n") || strings.Contains(got, "not this") {
-		t.Errorf("file holds %q", got)
-	}
-	if err := os.Rename(path, path+".old"); err != nil {
-		t.Fatal(err)
-	}
-	var none *NoFileError
-	if _, err := a.Path(); !errors.As(err, &none) || none.Path != path {
-		t.Errorf("Path of a log that was moved away: %v", err)
-	}
-	if err := a.Clear(); !errors.As(err, &none) {
-		t.Errorf("Clear of a log that was moved away: %v", err)
-	}
-	if err := a.Reopen(); err != nil {
-		t.Fatal(err)
-	}
-	a.Info("second")
-	if got := readFile(t, path); strings.Contains(got, "first") || !strings.Contains(got, "second") {
-		t.Errorf("the new file holds %q", got)
-	}
-	if err := a.Clear(); err != nil {
-		t.Fatal(err)
-	}
-	if got := readFile(t, path); got != "" {
-		t.Errorf("the cleared file holds %q", got)
-	}
-	for range 10 {
-		a.Info(strings.Repeat("x", 80))
-	}
-	if _, err := os.Stat(path + ".1"); err != nil {
-		t.Errorf("no rotation: %v", err)
-	}
-	if err := a.Close(); err != nil {
-		t.Error(err)
-	}
-	expect(t, "console", console.take("")[:3], []string{"INFO first", "INFO second", "INFO reopening log file"})
-}
-
-func TestActivityLogToAPipeThatNobodyReads(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "fifo")
-	if err := unix.Mkfifo(path, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	reader, err := os.OpenFile(path, os.O_RDWR, 0) // The pipe gets a reader that does not read yet.
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer reader.Close()
-	a, err := OpenActivityLog(config.Supervisord{Logfile: path, LogLevel: slog.LevelInfo}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for range 10000 { // These lines exceed the capacity of the pipe and the queue.
-		a.Info("a line that is not short")
-	}
-	go io.Copy(io.Discard, reader)
-	if err := a.Close(); err != nil {
-		t.Error(err)
-	}
-}
-
-func TestActivityLogWithoutFile(t *testing.T) {
-	a, console := openLog(t, config.Supervisord{LogLevel: slog.LevelWarn})
-	a.Info("not this")
-	a.Warn("this")
-	a.Close()
-	expect(t, "console", console.take(""), []string{"WARN this"})
-	var none *NoFileError
-	if _, err := a.Path(); !errors.As(err, &none) || none.Path != "" {
-		t.Errorf("Path: %v", err)
-	}
-	if err := a.Reopen(); err != nil {
-		t.Errorf("Reopen: %v", err)
-	}
-	if err := a.Clear(); !errors.As(err, &none) {
-		t.Errorf("Clear: %v", err)
-	}
-}
-
-func TestActivityLogThatCannotBeOpened(t *testing.T) {
-	if _, err := OpenActivityLog(config.Supervisord{Logfile: filepath.Join(t.TempDir(), "none", "d.log")},
-		nil); err == nil {
-		t.Error("no error")
-	}
 }
 
 // TestProcessLogs writes through fake children to real files.
@@ -209,7 +79,7 @@ func TestProcessLogs(t *testing.T) {
 			t.Errorf("auto is %+v", p)
 		}
 
-		var none *NoFileError
+		var none *logfile.NoFileError
 		if _, err := w.ReadLog(ns("none"), event.Stdout, 0, 0); !errors.As(err, &none) || none.Path != "" {
 			t.Errorf("ReadLog without a file: %v", err)
 		}
@@ -274,7 +144,11 @@ func TestProgramThatLogsToSyslog(t *testing.T) {
 
 func TestMainLog(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "d.log")
-	a, _ := openLog(t, config.Supervisord{Logfile: path, LogLevel: slog.LevelInfo})
+	a, err := activitylog.Open(config.Supervisord{Logfile: path, LogLevel: slog.LevelInfo}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
 	s, err := New(&config.Config{}, Deps{Log: a, Bus: event.NewBus()})
 	if err != nil {
 		t.Fatal(err)
@@ -290,7 +164,7 @@ func TestMainLog(t *testing.T) {
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	var none *NoFileError
+	var none *logfile.NoFileError
 	if _, err := s.ReadMainLog(0, 0); !errors.As(err, &none) || none.Error() != "no log file "+path {
 		t.Errorf("ReadMainLog without the file: %v", err)
 	}
@@ -298,29 +172,3 @@ func TestMainLog(t *testing.T) {
 		t.Errorf("ClearMainLog without the file: %v", err)
 	}
 }
-
-// TestActivityLogFails checks that Failed reports a write error until a later write succeeds.
-func TestActivityLogFails(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "log")
-	a, err := OpenActivityLog(config.Supervisord{Logfile: path}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer a.Close()
-	a.Info("fine")
-	if err := a.Failed(); err != nil {
-		t.Error(err)
-	}
-	lost := errorTrackingWriter{failingWriter{}, a}
-	if _, err := lost.Write(nil); err == nil || !errors.Is(a.Failed(), err) {
-		t.Errorf("%v, %v", err, a.Failed())
-	}
-	a.Info("fine again")
-	if err := a.Failed(); err != nil {
-		t.Error(err)
-	}
-}
-
-type failingWriter struct{}
-
-func (failingWriter) Write([]byte) (int, error) { return 0, errors.New("full") }

@@ -1,4 +1,4 @@
-package supervisor
+package activitylog
 
 import (
 	"bytes"
@@ -45,7 +45,7 @@ func TestActivityLines(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out bytes.Buffer
-			c.log(slog.New(NewActivityHandler(LevelBlather, &out)))
+			c.log(slog.New(NewHandler(LevelBlather, &out)))
 			line, ok := strings.CutSuffix(out.String(), "\n")
 			stamp, rest := line[:min(24, len(line))], line[min(24, len(line)):]
 			if !ok || rest != c.want ||
@@ -60,7 +60,7 @@ func TestActivityTimeIsLocalWithMilliseconds(t *testing.T) {
 	var out bytes.Buffer
 	at := time.Date(2026, 11, 21, 4, 57, 46, 123_999_999, time.Local)
 	r := slog.NewRecord(at.UTC(), slog.LevelInfo, "m", 0)
-	if err := NewActivityHandler(slog.LevelInfo, &out).Handle(t.Context(), r); err != nil {
+	if err := NewHandler(slog.LevelInfo, &out).Handle(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
 	if got := out.String(); got != "2026-11-21 04:57:46,123 INFO m\n" {
@@ -71,7 +71,7 @@ func TestActivityTimeIsLocalWithMilliseconds(t *testing.T) {
 func TestActivityLevelFilters(t *testing.T) {
 	for i, l := range levels {
 		var out bytes.Buffer
-		logger := slog.New(NewActivityHandler(l.level, &out))
+		logger := slog.New(NewHandler(l.level, &out))
 		for _, other := range levels {
 			logger.Log(t.Context(), other.level, "m")
 		}
@@ -88,7 +88,7 @@ func (failing) Write([]byte) (int, error) { return 0, errors.New("gone") }
 
 func TestActivityWriterThatFailsKeepsNobodyWaiting(t *testing.T) {
 	var out bytes.Buffer
-	h := NewActivityHandler(slog.LevelInfo, failing{}, &out)
+	h := NewHandler(slog.LevelInfo, failing{}, &out)
 	if err := h.Handle(t.Context(), slog.NewRecord(time.Now(), slog.LevelInfo, "m", 0)); err == nil {
 		t.Error("the error is not told")
 	}

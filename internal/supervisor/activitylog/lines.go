@@ -1,4 +1,4 @@
-package supervisor
+package activitylog
 
 import (
 	"fmt"
@@ -115,10 +115,10 @@ type syncQueue struct {
 	onTimeout func()
 }
 
-// diskTimeout is how long the daemon waits for a disk to write an activity log line or to create a log file.
+// diskTimeout is how long a logging call waits for the disk.
 const diskTimeout = 500 * time.Millisecond
 
-// maxAsyncLines is the number of lines by which a log file may lag after ActivityLog.SetAsync.
+// maxAsyncLines is the number of lines by which a log file may lag after Log.SetAsync.
 const maxAsyncLines = 256
 
 // Write implements io.Writer.
@@ -141,26 +141,27 @@ func (q *syncQueue) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// printer is a non-blocking writer that creates its lineQueue at the first Write.
-type printer struct {
-	to io.Writer
+// A Printer passes text other than log lines to a terminal or pipe, through the same kind of queue as the log. It
+// starts no goroutine before the first Write.
+type Printer struct {
+	Out io.Writer // Out is the destination. It must be set before the first Write.
 
 	mu    sync.Mutex
 	queue *lineQueue
 }
 
 // Write implements io.Writer. It never blocks.
-func (p *printer) Write(text []byte) (int, error) {
+func (p *Printer) Write(text []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.queue == nil {
-		p.queue = newLineQueue(p.to, lineQueueSize)
+		p.queue = newLineQueue(p.Out, lineQueueSize)
 	}
 	return p.queue.Write(text)
 }
 
 // Close waits up to flushTimeout for the queued output to be written.
-func (p *printer) Close() {
+func (p *Printer) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.queue != nil {

@@ -1,4 +1,4 @@
-package supervisor
+package activitylog
 
 import (
 	"context"
@@ -43,31 +43,31 @@ func levelTag(level slog.Level) string {
 	return levels[len(levels)-1].tag
 }
 
-// ActivityHandler writes records as lines of Supervisor's activity log:
+// Handler writes records as lines of Supervisor's activity log:
 //
 //	2026-11-21 04:57:46,123 INFO spawned: 'p' with pid 12
 //
 // Attributes follow the message as key=value. Times are local. Each line is passed to each writer in one Write
 // call.
-type ActivityHandler struct {
+type Handler struct {
 	level  slog.Leveler
 	out    []io.Writer
 	attrs  string // attrs holds the attributes from WithAttrs, already formatted.
 	prefix string // prefix holds the open attribute groups, in the form "a.b.".
 }
 
-// NewActivityHandler returns a handler that writes records of the given level and above to all writers in out.
-func NewActivityHandler(level slog.Leveler, out ...io.Writer) *ActivityHandler {
-	return &ActivityHandler{level: level, out: out}
+// NewHandler returns a handler that writes records of the given level and above to all writers in out.
+func NewHandler(level slog.Leveler, out ...io.Writer) *Handler {
+	return &Handler{level: level, out: out}
 }
 
 // Enabled implements slog.Handler.
-func (h *ActivityHandler) Enabled(_ context.Context, level slog.Level) bool {
+func (h *Handler) Enabled(_ context.Context, level slog.Level) bool {
 	return level >= h.level.Level()
 }
 
 // Handle implements slog.Handler. If one writer fails, the others still receive the line.
-func (h *ActivityHandler) Handle(_ context.Context, r slog.Record) error {
+func (h *Handler) Handle(_ context.Context, r slog.Record) error {
 	const head = "2006-01-02 15:04:05,000 "
 	line := r.Time.Local().AppendFormat(make([]byte, 0, len(head)+len("INFO \n")+len(r.Message)+len(h.attrs)), head)
 	for _, text := range [...]string{levelTag(r.Level), " ", secret.RedactCredentials(r.Message), h.attrs} {
@@ -87,7 +87,7 @@ func (h *ActivityHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 // WithAttrs implements slog.Handler.
-func (h *ActivityHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+func (h *Handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	with := *h
 	for _, a := range attrs {
 		with.attrs += string(appendAttr(nil, h.prefix, a))
@@ -96,7 +96,7 @@ func (h *ActivityHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 }
 
 // WithGroup implements slog.Handler.
-func (h *ActivityHandler) WithGroup(name string) slog.Handler {
+func (h *Handler) WithGroup(name string) slog.Handler {
 	with := *h
 	if name != "" {
 		with.prefix += name + "."

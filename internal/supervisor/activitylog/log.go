@@ -1,4 +1,4 @@
-package supervisor
+package activitylog
 
 import (
 	"errors"
@@ -14,9 +14,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// ActivityLog is the daemon's own log. It writes to the logfile of the [supervisord] section and optionally to
-// a console.
-type ActivityLog struct {
+// Log is the daemon's own log. It writes to the logfile of the [supervisord] section and optionally to a console.
+type Log struct {
 	*slog.Logger
 	Level      slog.LevelVar   // Level is the minimum level of the lines that are written.
 	file       *logfile.Writer // file is nil if the log has no file.
@@ -32,17 +31,17 @@ type output struct {
 }
 
 // Failed returns the error of the last write to the logfile, or nil if it succeeded. It never blocks.
-func (a *ActivityLog) Failed() error {
-	if err := a.failed.Load(); err != nil {
+func (l *Log) Failed() error {
+	if err := l.failed.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-// errorTrackingWriter writes to the logfile and records the result of each write for ActivityLog.Failed.
+// errorTrackingWriter writes to the logfile and records the result of each write for Log.Failed.
 type errorTrackingWriter struct {
 	io.Writer
-	log *ActivityLog
+	log *Log
 }
 
 func (w errorTrackingWriter) Write(line []byte) (int, error) {
@@ -55,32 +54,31 @@ func (w errorTrackingWriter) Write(line []byte) (int, error) {
 	return n, err
 }
 
-// OpenActivityLog opens the log that the [supervisord] options describe. If console is not nil, it receives
-// each line too. Logging never blocks on a terminal or a pipe, and waits only briefly for a hanging disk.
-func OpenActivityLog(o config.Supervisord, console io.Writer) (*ActivityLog, error) {
-	a := &ActivityLog{}
+// Open opens the log that the [supervisord] options describe. If console is not nil, it receives each line too.
+func Open(o config.Supervisord, console io.Writer) (*Log, error) {
+	l := &Log{}
 	var out []io.Writer
 	if console != nil {
-		out = append(out, a.addOutput(console, nil, statOf(console)))
+		out = append(out, l.addOutput(console, nil, statOf(console)))
 	}
 	switch o.Logfile {
 	case "":
 	case "syslog":
 		w := logfile.NewSyslog()
-		out = append(out, a.addOutput(w, w, nil))
+		out = append(out, l.addOutput(w, w, nil))
 	default:
 		w, err := logfile.New(o.Logfile, o.LogMaxBytes, o.LogBackups)
 		if err != nil {
-			a.Close()
+			l.Close()
 			return nil, fmt.Errorf("activity log: %w", err)
 		}
-		a.file = w
+		l.file = w
 		info, _ := os.Stat(o.Logfile)
-		out = append(out, a.addOutput(errorTrackingWriter{Writer: w, log: a}, w, info))
+		out = append(out, l.addOutput(errorTrackingWriter{Writer: w, log: l}, w, info))
 	}
-	a.Level.Set(o.LogLevel)
-	a.Logger = slog.New(NewActivityHandler(&a.Level, out...))
-	return a, nil
+	l.Level.Set(o.LogLevel)
+	l.Logger = slog.New(NewHandler(&l.Level, out...))
+	return l, nil
 }
 
 // statOf returns the file information of a console, or nil if it is not available.
@@ -95,9 +93,9 @@ func statOf(console io.Writer) fs.FileInfo {
 
 // addOutput adds w as a destination of the log and returns the queue that feeds it. Writes to a regular file
 // are synchronous unless the disk hangs. All other writes are asynchronous.
-func (a *ActivityLog) addOutput(w io.Writer, closer io.Closer, info fs.FileInfo) io.Writer {
+func (l *Log) addOutput(w io.Writer, closer io.Closer, info fs.FileInfo) io.Writer {
 	q := newLineQueue(w, lineQueueSize)
-	a.outputs = append(a.outputs, output{queue: q, closer: closer})
+	l.outputs = append(l.outputs, output{queue: q, closer: closer})
 	if info == nil || !info.Mode().IsRegular() {
 		return q
 	}
@@ -105,63 +103,64 @@ func (a *ActivityLog) addOutput(w io.Writer, closer io.Closer, info fs.FileInfo)
 		lineQueue: q,
 		onTimeout: func() {
 			if closer != nil { // Only the logfile has a closer; the console does not.
-				a.failed.Store(&errStuck)
+				l.failed.Store(&logfile.ErrDiskStuck)
 			}
 		},
 	}
-	a.syncQueues = append(a.syncQueues, prompt)
+	l.syncQueues = append(l.syncQueues, prompt)
 	return prompt
 }
 
 // SetAsync lets logging calls return before their lines are in the files. It speeds up the shutdown, which logs
 // a line for each program.
-func (a *ActivityLog) SetAsync() {
-	for _, q := range a.syncQueues {
+func (l *Log) SetAsync() {
+	for _, q := range l.syncQueues {
 		q.isAsync.Store(true)
 	}
 }
 
-var errStuck = errors.New("its disk does not respond")
-
-// Path returns the path of the logfile. It returns a *NoFileError if no file is configured or the file was
+// Path returns the path of the logfile. It returns a *logfile.NoFileError if no file is configured or the file was
 // removed.
-func (a *ActivityLog) Path() (string, error) {
-	if a.file == nil {
-		return "", &NoFileError{}
+func (l *Log) Path() (string, error) {
+	if l.file == nil {
+		return "", &logfile.NoFileError{}
 	}
-	return checkLogExists(a.file.Path())
+	return logfile.ExistingPath(l.file.Path())
 }
 
 // Clear replaces the logfile with an empty file.
-func (a *ActivityLog) Clear() error {
-	if _, err := a.Path(); err != nil {
+func (l *Log) Clear() error {
+	if _, err := l.Path(); err != nil {
 		return err
 	}
 	// As in Supervisor, this line goes to the old file, so that the new file is empty.
-	a.Info("reopening log file")
-	return a.file.Clear()
+	l.Info("reopening log file")
+	return l.file.Clear()
 }
 
+// reopenTimeout is how long Reopen waits for the disk.
+const reopenTimeout = 5 * time.Second
+
 // Reopen closes and reopens the logfile, which releases a file that a log rotation tool has moved away.
-func (a *ActivityLog) Reopen() error {
-	if a.file == nil {
+func (l *Log) Reopen() error {
+	if l.file == nil {
 		return nil
 	}
 	// The channel is buffered, so that the goroutine can finish after a timeout.
 	done := make(chan error, 1)
-	go func() { done <- a.file.Reopen() }()
+	go func() { done <- l.file.Reopen() }()
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(actorTimeout):
-		return fmt.Errorf("reopen %s: %w", a.file.Path(), errStuck)
+	case <-time.After(reopenTimeout):
+		return fmt.Errorf("reopen %s: %w", l.file.Path(), logfile.ErrDiskStuck)
 	}
 }
 
 // Close flushes the queued lines and closes the log. Lines that are logged afterwards are dropped.
-func (a *ActivityLog) Close() error {
+func (l *Log) Close() error {
 	var failed []error
-	for _, o := range a.outputs {
+	for _, o := range l.outputs {
 		err := o.queue.Close()
 		// If the queue could not be flushed, closing the destination would hang too.
 		if err == nil && o.closer != nil {
@@ -170,12 +169,4 @@ func (a *ActivityLog) Close() error {
 		failed = append(failed, err)
 	}
 	return errors.Join(failed...)
-}
-
-// checkLogExists returns path, or a *NoFileError if path is empty or the file does not exist.
-func checkLogExists(path string) (string, error) {
-	if _, err := os.Stat(path); path == "" || errors.Is(err, fs.ErrNotExist) {
-		return "", &NoFileError{Path: path}
-	}
-	return path, nil
 }

@@ -1,4 +1,4 @@
-package supervisor
+package activitylog
 
 import (
 	"errors"
@@ -117,7 +117,7 @@ func TestHurriedLog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var log ActivityLog
+		var log Log
 		g := &gate{open: make(chan struct{})}
 		w := log.addOutput(g, nil, file)
 		log.SetAsync()
