@@ -1,7 +1,7 @@
 // Package supervisor is the process manager of one node. It owns the process groups, starts and stops their
 // processes in Supervisor's order, and reports every change on the event bus and in the activity log. Each
 // process is run by an actor from package child; this package coordinates the actors. Package activitylog
-// writes the log.
+// writes the log, and package listeners feeds the event listeners.
 //
 // Start reading at the type [Supervisor], which documents the invariants and the locking.
 //
@@ -26,9 +26,8 @@
 //   - dependencies.go: depends_on and restart_with.
 //   - desired.go, jobs.go, clusterjobs.go, resume.go: persisted user requests and schedules.
 //   - trial*.go, stops.go: health-checked changes for roll-outs.
-//   - pool.go, dispatch.go, relay.go: event listener pools.
 //   - logs.go, autolog.go, rotations.go, tap.go: the output of programs.
 //   - socket.go, sockets.go: listening sockets that children inherit.
-//   - saved.go, savedpool.go, handover.go: in-place upgrades.
+//   - saved.go, handover.go: in-place upgrades.
 //   - leftovers.go, survivors.go: processes that outlive their daemon or their program.
 package supervisor

@@ -325,7 +325,7 @@ func drainPools(ctx context.Context, list []*group) {
 	var all sync.WaitGroup
 	for _, g := range list {
 		if g.pool != nil {
-			all.Go(func() { g.pool.drain(ctx) })
+			all.Go(func() { g.pool.Drain(ctx) })
 		}
 	}
 	all.Wait()

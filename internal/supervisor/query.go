@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"sort"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/listeners"
 )
 
 // Process is a snapshot of one process on this node.
@@ -176,23 +178,25 @@ func (s *Supervisor) Active() []config.Group {
 	return all
 }
 
-// Pool is the state of an event listener pool.
-type Pool struct {
-	Name    string
-	Queued  int    // Queued is the number of events that wait for a listener.
-	Size    int    // Size is the capacity of the event buffer (option buffer_size).
-	Dropped uint64 // Dropped counts the events discarded since the pool became active.
-}
-
 // Pools returns the active event listener pools by name.
-func (s *Supervisor) Pools() []Pool {
-	var all []Pool
+func (s *Supervisor) Pools() []listeners.Stats {
+	var all []listeners.Stats
 	for _, g := range s.current.Load().added() {
 		if g.pool != nil {
-			all = append(all, g.pool.describe(g.config.Name))
+			all = append(all, g.pool.Stats())
 		}
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].Name < all[j].Name })
+	return all
+}
+
+// StalledListeners returns the event listeners that run, but get no more events.
+func (s *Supervisor) StalledListeners() (all []listeners.Stall) {
+	for _, g := range s.current.Load().added() {
+		if g.pool != nil {
+			all = append(all, g.pool.FindStalls(time.Now())...)
+		}
+	}
 	return all
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
+	"github.com/supvisors/supvisors/internal/supervisor/listeners"
 )
 
 // Saved is the state of a frozen Supervisor. An in-place upgrade encodes it as JSON and passes it to New in the
@@ -43,10 +44,10 @@ func (s *Saved) syslog() map[string][][]byte {
 
 // SavedGroup is the state of an active group during an in-place upgrade.
 type SavedGroup struct {
-	Config    config.Group   `json:"config"`
-	Processes []SavedProcess `json:"processes"` // Processes has one entry for each of Config.Specs.
-	Pool      *SavedPool     `json:"pool,omitempty"`
-	Socket    *SavedSocket   `json:"socket,omitempty"`
+	Config    config.Group         `json:"config"`
+	Processes []SavedProcess       `json:"processes"` // Processes has one entry for each of Config.Specs.
+	Pool      *listeners.SavedPool `json:"pool,omitempty"`
+	Socket    *SavedSocket         `json:"socket,omitempty"`
 }
 
 // SavedProcess is the state of one process during an in-place upgrade.
@@ -98,7 +99,7 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	groups := s.current.Load().added()
 	for _, g := range groups {
 		if g.pool != nil {
-			g.pool.pause()
+			g.pool.Pause()
 		}
 	}
 	var failed []error
@@ -127,7 +128,7 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	// The pools are frozen last, when no actor can publish further events.
 	for i, g := range groups {
 		if g.pool != nil {
-			pool := g.pool.freeze()
+			pool := g.pool.Freeze()
 			saved.Groups[i].Pool = &pool
 		}
 	}
@@ -221,7 +222,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 		}
 		s.restoreSparing(g, one.Processes)
 		if g.pool != nil && one.Pool != nil {
-			g.pool.resume(*one.Pool)
+			g.pool.Resume(*one.Pool)
 		}
 		fresh = append(fresh, g)
 	}

@@ -90,7 +90,7 @@ func TestUpgradeBesideSlowStarts(t *testing.T) {
 // TestKeptChildBeforeStart checks that the exit of a disabled leftover child is published only after Start.
 func TestKeptChildBeforeStart(t *testing.T) {
 	groups := []config.Group{program("web", "run", startSecs(0)),
-		listeners("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}
+		listenerGroup("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}
 	cfg := &config.Config{Groups: groups, Supervisord: config.Supervisord{Leftovers: config.KeepLeftovers}}
 	left := leftover.Child{Group: "web", Name: "web", PID: firstPID, Section: config.Fingerprint(groups[0].Specs[0])}
 	inWorldOf(t, cfg, func(d *Deps) {

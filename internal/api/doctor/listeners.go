@@ -1,32 +1,32 @@
 package doctor
 
-import "github.com/supvisors/supvisors/internal/supervisor"
+import "github.com/supvisors/supvisors/internal/supervisor/listeners"
 
 // stallAdvice describes each cause for which an event listener gets no more events.
-var stallAdvice = map[supervisor.StallCause]struct {
+var stallAdvice = map[listeners.StallCause]struct {
 	reason, remedy string
 	// mayRecover is true if the listener may only be slow.
 	mayRecover bool
 }{
-	supervisor.StallBrokenProtocol: {
+	listeners.StallBrokenProtocol: {
 		reason: "it has violated the event listener protocol, and is in the UNKNOWN state",
 		remedy: "let it write only READY and RESULT to stdout, and all other output to stderr",
 	},
-	supervisor.StallClosedInput: {
+	listeners.StallClosedInput: {
 		reason: "it has closed its stdin",
 		remedy: "let it keep stdin open",
 	},
-	supervisor.StallNotReady: {
+	listeners.StallNotReady: {
 		reason:     "it has not sent READY",
 		remedy:     "let it write the line READY before each event, and flush stdout",
 		mayRecover: true,
 	},
-	supervisor.StallNoResult: {
+	listeners.StallNoResult: {
 		reason:     "it has not responded to its last event",
 		remedy:     "let it write a RESULT after each event, and flush stdout",
 		mayRecover: true,
 	},
-	supervisor.StallRejecting: {
+	listeners.StallRejecting: {
 		reason:     "it keeps rejecting the oldest event",
 		remedy:     "let it respond with OK, also to the events that it ignores",
 		mayRecover: true,
@@ -34,7 +34,7 @@ var stallAdvice = map[supervisor.StallCause]struct {
 }
 
 // StalledListeners reports the event listeners that are RUNNING, but get no more events.
-func StalledListeners(stalled []supervisor.StalledListener) (found []Problem) {
+func StalledListeners(stalled []listeners.Stall) (found []Problem) {
 	for _, listener := range stalled {
 		name, advice := listener.Name.String(), stallAdvice[listener.Cause]
 		p := Problem{

@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/listeners"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -96,7 +97,7 @@ func everything() snapshot {
 				DegradedSince: epoch,
 			},
 		},
-		pools: []supervisor.Pool{{Name: "ears", Queued: 3, Size: 10, Dropped: 4}},
+		pools: []listeners.Stats{{Name: "ears", Queued: 3, Size: 10, Dropped: 4}},
 		view: &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, master, absent}, Starts: 2, Stops: 1,
 			Applications: []*cluster.ApplicationView{{
 				Name:      "app",

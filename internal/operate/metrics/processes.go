@@ -6,6 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/listeners"
 )
 
 // processStates are the states in the order of their codes.
@@ -129,7 +130,7 @@ func (s sink) logs(p *supervisor.Counted) {
 	}
 }
 
-func (s sink) pools(list []supervisor.Pool) {
+func (s sink) pools(list []listeners.Stats) {
 	for _, p := range list {
 		s.put(listenerQueue, float64(p.Queued), p.Name)
 		s.put(listenerCapacity, float64(p.Size), p.Name)

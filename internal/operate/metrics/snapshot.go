@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/health"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/listeners"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
@@ -21,7 +22,7 @@ type snapshot struct {
 	checks    []health.Check
 	problems  doctor.List
 	processes []supervisor.Counted
-	pools     []supervisor.Pool
+	pools     []listeners.Stats
 	view      *cluster.View // nil for a standalone supervisor
 	programs  []*cluster.ProgramView
 	health    node.Health

@@ -1,4 +1,4 @@
-package supervisor
+package listeners
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ func newBench(size int, names ...string) *bench {
 		log:    slog.New(activitylog.NewHandler(slog.LevelInfo, &b.logged)),
 	}
 	for _, name := range names {
-		m := &member{name: name, protocol: event.NewListener()}
+		m := &Member{name: name, protocol: event.NewListener()}
 		m.write = func(_ int, data []byte, protocol *event.Listener) {
 			if m.name == "deaf" {
 				b.refused = append(b.refused, func() { b.d.handleWriteFailure(m, protocol) })
@@ -70,7 +70,7 @@ func (b *bench) play(t *testing.T, watch ...string) []string {
 			}
 			b.refused = nil
 		default:
-			i := slices.IndexFunc(b.d.members, func(m *member) bool { return m.name == who })
+			i := slices.IndexFunc(b.d.members, func(m *Member) bool { return m.name == who })
 			m := b.d.members[i]
 			if text, ok := strings.CutPrefix(what, "says "); ok {
 				b.d.handleOutput(m, []byte(text))

@@ -1,8 +1,7 @@
-package supervisor
+package listeners
 
 import (
 	"context"
-	"io"
 	"log/slog"
 	"sync"
 	"time"
@@ -21,41 +20,39 @@ const minQueue, maxQueue = 1 << 10, 1 << 16
 // no longer than drainTimeout in total.
 const listenerTimeout, drainTimeout = 3 * time.Second, 15 * time.Second
 
-// pool connects a dispatcher to the event bus and to its listener processes. mu guards the dispatcher, and no
-// code blocks while it holds mu.
-type pool struct {
+// A Pool passes the events of one [eventlistener:x] section from the event bus to its listener processes. It is safe
+// for concurrent use.
+type Pool struct {
 	sub  *event.Subscription
 	work sync.WaitGroup
 	log  *slog.Logger
 
+	// mu guards the dispatcher. No code blocks while it holds mu.
 	mu         sync.Mutex
 	dispatcher dispatcher
-	activity   chan struct{} // activity is signaled after each call of do, to wake drain.
+	activity   chan struct{} // activity is signaled after each call of do, to wake Drain.
 }
 
-// newPool creates the pool of an [eventlistener:x] section and subscribes to its events. If the pool has a
-// result handler that prints, the output goes to stdout. accepts filters the events, unless it is nil.
-func newPool(
-	g config.Group, server string, bus *event.Bus, accepts func(event.Event) bool, log *slog.Logger, stdout io.Writer,
-) (*pool, error) {
+// NewPool creates a pool without members, and subscribes to its events. It fails for an unknown event type.
+func NewPool(name string, options config.Listener, deps Deps) (*Pool, error) {
 	var types []event.Type
-	for _, name := range g.Listener.Events {
-		t, err := event.ParseType(name)
+	for _, typeName := range options.Events {
+		t, err := event.ParseType(typeName)
 		if err != nil {
 			return nil, err
 		}
 		types = append(types, t)
 	}
-	size := g.Listener.BufferSize
-	p := &pool{
-		sub:      bus.SubscribeFunc(min(max(size, minQueue), maxQueue), accepts, types...),
-		log:      log,
+	size := options.BufferSize
+	p := &Pool{
+		sub:      deps.Bus.SubscribeFunc(min(max(size, minQueue), maxQueue), deps.Accepts, types...),
+		log:      deps.Log,
 		activity: make(chan struct{}, 1),
 	}
-	p.dispatcher = dispatcher{server: server, pool: g.Name, size: size, log: log, after: p.after}
-	if g.Listener.ResultHandler == config.StdoutHandler {
-		// The write error is ignored, because stdout is a queue that counts lost lines itself.
-		p.dispatcher.results = func(text string) { _, _ = stdout.Write(formatRelayed(text)) }
+	p.dispatcher = dispatcher{server: deps.Server, pool: name, size: size, log: deps.Log, after: p.after}
+	if options.ResultHandler == config.StdoutHandler {
+		// The write error is ignored, because the daemon's Stdout is a queue that counts lost lines itself.
+		p.dispatcher.results = func(text string) { _, _ = deps.Stdout.Write(formatRelayed(text)) }
 	}
 	p.work.Go(func() {
 		for n := range p.sub.C {
@@ -66,7 +63,7 @@ func newPool(
 }
 
 // do calls f with the dispatcher locked. A panic in f is logged, so that it does not crash the daemon.
-func (p *pool) do(f func(*dispatcher)) {
+func (p *Pool) do(f func(*dispatcher)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer activitylog.RecoverPanic(p.log, "event listener pool "+p.dispatcher.pool)
@@ -74,13 +71,14 @@ func (p *pool) do(f func(*dispatcher)) {
 	wakeup.Send(p.activity)
 }
 
-func (p *pool) after(pause time.Duration, wake func()) {
+func (p *Pool) after(pause time.Duration, wake func()) {
 	time.AfterFunc(pause, func() { p.do(func(*dispatcher) { wake() }) })
 }
 
-// join makes a process a listener of the pool.
-func (p *pool) join(name string, send func(pid int, data []byte, failed func(error))) *member {
-	m := &member{name: name, protocol: event.NewListener()}
+// Join makes a process a listener of the pool. send writes data to the stdin of the child with the given pid. It must
+// not block. If the write fails, it must arrange a later call of failed.
+func (p *Pool) Join(name string, send func(pid int, data []byte, failed func(error))) *Member {
+	m := &Member{name: name, protocol: event.NewListener()}
 	m.write = func(pid int, data []byte, protocol *event.Listener) {
 		send(pid, data, func(error) { p.do(func(d *dispatcher) { d.handleWriteFailure(m, protocol) }) })
 	}
@@ -88,27 +86,23 @@ func (p *pool) join(name string, send func(pid int, data []byte, failed func(err
 	return m
 }
 
-// leave removes a listener from the pool. Its unprocessed event goes to another listener.
-func (p *pool) leave(m *member) { p.do(func(d *dispatcher) { d.remove(m) }) }
+// Leave removes a listener from the pool. Its unprocessed event goes to another listener.
+func (p *Pool) Leave(m *Member) { p.do(func(d *dispatcher) { d.remove(m) }) }
 
-func (p *pool) handleStateChange(m *member, state process.State, pid int) {
+// HandleStateChange records the new state and pid of a listener.
+func (p *Pool) HandleStateChange(m *Member, state process.State, pid int) {
 	p.do(func(d *dispatcher) { d.handleStateChange(m, state, pid) })
 }
 
-func (p *pool) handleOutput(m *member, data []byte) {
+// HandleOutput parses the data that a listener has written to its stdout.
+func (p *Pool) HandleOutput(m *Member, data []byte) {
 	p.do(func(d *dispatcher) { d.handleOutput(m, data) })
 }
 
-// describe returns the statistics of the pool. It takes no lock and never blocks.
-func (p *pool) describe(name string) Pool {
-	d := &p.dispatcher
-	return Pool{Name: name, Queued: int(d.queued.Load()), Size: d.size, Dropped: d.dropped.Load()}
-}
-
-// drain unsubscribes the pool and waits until its listeners have processed the remaining events, or have become
+// Drain unsubscribes the pool and waits until its listeners have processed the remaining events, or have become
 // unresponsive.
-func (p *pool) drain(ctx context.Context) {
-	p.close()
+func (p *Pool) Drain(ctx context.Context) {
+	p.Close()
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	for !p.isDrained() {
@@ -125,7 +119,7 @@ func (p *pool) drain(ctx context.Context) {
 
 // isDrained reports whether the listeners have processed all events. If it returns false, activity is signaled
 // at the next change.
-func (p *pool) isDrained() bool {
+func (p *Pool) isDrained() bool {
 	select {
 	case <-p.activity: // Discard an old signal; the check below covers that change.
 	default:
@@ -135,8 +129,8 @@ func (p *pool) isDrained() bool {
 	return p.dispatcher.isDrained()
 }
 
-// close ends the subscription and waits until the events already received are in the buffer.
-func (p *pool) close() {
+// Close ends the subscription and waits until the events already received are in the buffer.
+func (p *Pool) Close() {
 	p.sub.Close()
 	p.work.Wait()
 }

@@ -1,4 +1,4 @@
-package supervisor
+package listeners
 
 import (
 	"slices"
@@ -41,12 +41,12 @@ func (e SavedEvent) restore() (poolEvent, error) {
 	return poolEvent{serial: e.Serial, poolSerial: e.PoolSerial, event: ev}, err
 }
 
-// pause stops the delivery of events. New events stay in the buffer.
-func (p *pool) pause() { p.do(func(d *dispatcher) { d.paused = true }) }
+// Pause stops the delivery of events. New events stay in the buffer.
+func (p *Pool) Pause() { p.do(func(d *dispatcher) { d.paused = true }) }
 
-// freeze closes a paused pool and returns its state. The actors of its listeners must already be frozen.
-func (p *pool) freeze() SavedPool {
-	p.close()
+// Freeze closes a paused pool and returns its state. The actors of its listeners must already be frozen.
+func (p *Pool) Freeze() SavedPool {
+	p.Close()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	d := &p.dispatcher
@@ -65,9 +65,9 @@ func (p *pool) freeze() SavedPool {
 	return saved
 }
 
-// resume restores the state of a frozen pool. All listeners must have joined before. Events of a type that this
+// Resume restores the state of a frozen pool. All listeners must have joined before. Events of a type that this
 // release does not know are dropped.
-func (p *pool) resume(saved SavedPool) {
+func (p *Pool) Resume(saved SavedPool) {
 	p.do(func(d *dispatcher) {
 		d.serial = saved.Serial
 		for _, e := range saved.Buffer {
@@ -78,7 +78,7 @@ func (p *pool) resume(saved SavedPool) {
 			}
 		}
 		for _, s := range saved.Members {
-			i := slices.IndexFunc(d.members, func(m *member) bool { return m.name == s.Name })
+			i := slices.IndexFunc(d.members, func(m *Member) bool { return m.name == s.Name })
 			if i < 0 {
 				continue
 			}

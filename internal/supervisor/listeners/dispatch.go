@@ -1,4 +1,4 @@
-package supervisor
+package listeners
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 // the front of the buffer. A full buffer drops its oldest event. Unlike in Supervisor, a listener that rejects
 // events twice in a row gets the next event only after a backoff.
 //
-// A dispatcher never blocks. It is not safe for concurrent use; pool.mu guards it.
+// A dispatcher never blocks. It is not safe for concurrent use; Pool.mu guards it.
 type dispatcher struct {
 	server, pool string
 	size         int // size is the capacity of the buffer (option buffer_size).
@@ -28,7 +28,7 @@ type dispatcher struct {
 	// after schedules a call of wake once the pause has elapsed.
 	after func(pause time.Duration, wake func())
 
-	members []*member
+	members []*Member
 	buffer  backlog
 	// serial is the pool serial number of the next event.
 	serial uint64
@@ -81,8 +81,8 @@ func (b *backlog) putBack(p poolEvent) {
 	b.events[b.head] = p
 }
 
-// member is one listener process of the pool.
-type member struct {
+// A Member is one listener process of a pool; see [Pool.Join].
+type Member struct {
 	name string
 	// write sends data to the stdin of the child with the given pid, without blocking. If the write fails, it
 	// must arrange a call of handleWriteFailure with the same protocol value.
@@ -105,12 +105,12 @@ type member struct {
 const minRejectBackoff, maxRejectBackoff = 100 * time.Millisecond, 5 * time.Second
 
 // isAvailable reports whether the listener can be sent an event.
-func (m *member) isAvailable(now time.Time) bool {
+func (m *Member) isAvailable(now time.Time) bool {
 	return m.pid != 0 && !m.writeFailed && m.protocol.State() == event.ListenerReady && !now.Before(m.backoffUntil)
 }
 
 // isResponsive reports whether the listener is processing events, as opposed to hanging or rejecting them.
-func (m *member) isResponsive(now time.Time) bool {
+func (m *Member) isResponsive(now time.Time) bool {
 	return m.pid != 0 && !m.writeFailed && m.wasReady && m.protocol.State() != event.ListenerUnknown &&
 		m.backoffUntil.IsZero() &&
 		(m.inFlight == nil || now.Sub(m.sentAt) < listenerTimeout)
@@ -130,7 +130,7 @@ func (d *dispatcher) accept(n event.Notice) {
 }
 
 // rebuffer returns the listener's unprocessed event, if any, to the front of the buffer.
-func (d *dispatcher) rebuffer(m *member) {
+func (d *dispatcher) rebuffer(m *Member) {
 	p := m.inFlight
 	if p == nil {
 		return
@@ -199,14 +199,14 @@ func (d *dispatcher) debug(format string, args ...any) {
 }
 
 // handleStateChange records the new state and pid of a listener process.
-func (d *dispatcher) handleStateChange(m *member, state process.State, pid int) {
+func (d *dispatcher) handleStateChange(m *Member, state process.State, pid int) {
 	m.pid = 0
 	switch {
 	case state == process.Running:
 		m.pid = pid
 		m.progressAt = time.Now()
 	case state == process.Starting:
-		*m = member{name: m.name, write: m.write, protocol: d.newProtocol()}
+		*m = Member{name: m.name, write: m.write, protocol: d.newProtocol()}
 	case state.IsStopped() || state == process.Backoff: // The child process has exited.
 		d.rebuffer(m)
 	}
@@ -221,14 +221,14 @@ func (d *dispatcher) newProtocol() *event.Listener {
 }
 
 // handleOutput parses the data that a listener process wrote to its stdout.
-func (d *dispatcher) handleOutput(m *member, data []byte) {
+func (d *dispatcher) handleOutput(m *Member, data []byte) {
 	for _, r := range m.protocol.Feed(data) {
 		d.handleReaction(m, r)
 	}
 	d.dispatch()
 }
 
-func (d *dispatcher) handleReaction(m *member, r event.Transition) {
+func (d *dispatcher) handleReaction(m *Member, r event.Transition) {
 	switch r.Outcome {
 	case event.Processed:
 		d.debug("%s: event was processed", m.name)
@@ -258,7 +258,7 @@ func (d *dispatcher) handleReaction(m *member, r event.Transition) {
 
 // backOff delays further events to a listener that keeps rejecting them. Other listeners may receive the events
 // in the meantime.
-func (d *dispatcher) backOff(m *member) {
+func (d *dispatcher) backOff(m *Member) {
 	m.rejections++
 	if m.rejections == 1 {
 		return
@@ -273,7 +273,7 @@ func (d *dispatcher) backOff(m *member) {
 
 // handleWriteFailure requeues an event that could not be written to a listener, so that another listener
 // receives it. protocol identifies the child for which the write failed.
-func (d *dispatcher) handleWriteFailure(m *member, protocol *event.Listener) {
+func (d *dispatcher) handleWriteFailure(m *Member, protocol *event.Listener) {
 	if m.protocol != protocol || m.inFlight == nil {
 		return // The child has exited, and its event is already requeued.
 	}
@@ -284,8 +284,8 @@ func (d *dispatcher) handleWriteFailure(m *member, protocol *event.Listener) {
 }
 
 // remove takes a listener out of the pool and requeues its unprocessed event.
-func (d *dispatcher) remove(m *member) {
-	d.members = slices.DeleteFunc(d.members, func(o *member) bool { return o == m })
+func (d *dispatcher) remove(m *Member) {
+	d.members = slices.DeleteFunc(d.members, func(o *Member) bool { return o == m })
 	m.pid = 0
 	d.rebuffer(m)
 	d.dispatch()
@@ -305,7 +305,7 @@ func (d *dispatcher) dispatch() {
 // send writes the event to the first available listener, and reports whether there was one.
 func (d *dispatcher) send(p poolEvent) bool {
 	now := time.Now()
-	i := slices.IndexFunc(d.members, func(m *member) bool { return m.isAvailable(now) })
+	i := slices.IndexFunc(d.members, func(m *Member) bool { return m.isAvailable(now) })
 	if i < 0 {
 		return false
 	}
@@ -325,8 +325,8 @@ func (d *dispatcher) send(p poolEvent) bool {
 // isDrained reports whether all events are processed, or no responsive listener remains to process them.
 func (d *dispatcher) isDrained() bool {
 	now := time.Now()
-	isResponsive := func(m *member) bool { return m.isResponsive(now) }
-	isBusy := func(m *member) bool { return m.isResponsive(now) && m.inFlight != nil }
+	isResponsive := func(m *Member) bool { return m.isResponsive(now) }
+	isBusy := func(m *Member) bool { return m.isResponsive(now) && m.inFlight != nil }
 	return !slices.ContainsFunc(d.members, isBusy) &&
 		(d.buffer.len() == 0 || !slices.ContainsFunc(d.members, isResponsive))
 }

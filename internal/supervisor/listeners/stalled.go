@@ -1,4 +1,4 @@
-package supervisor
+package listeners
 
 import (
 	"time"
@@ -11,8 +11,8 @@ import (
 // it has never been READY, or if the buffer is full, so that events get lost.
 const stallTimeout, shortStallTimeout = time.Minute, 10 * time.Second
 
-// A StalledListener is a RUNNING event listener that gets no more events.
-type StalledListener struct {
+// A Stall describes a RUNNING event listener that gets no more events.
+type Stall struct {
 	Name  process.Namespec
 	Cause StallCause
 	// Since is the time of the listener's last progress.
@@ -31,30 +31,21 @@ const (
 	StallRejecting                            // The listener keeps rejecting events.
 )
 
-// StalledListeners returns the event listeners that run, but get no more events.
-func (s *Supervisor) StalledListeners() (all []StalledListener) {
-	for _, g := range s.current.Load().added() {
-		if g.pool != nil {
-			all = append(all, g.pool.findStalled(time.Now())...)
-		}
-	}
-	return all
-}
-
-func (p *pool) findStalled(now time.Time) (found []StalledListener) {
+// FindStalls returns the listeners that run, but get no more events.
+func (p *Pool) FindStalls(now time.Time) (found []Stall) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	d := &p.dispatcher
 	for _, m := range d.members {
 		if cause, isStalled := d.diagnoseStall(m, now); isStalled {
 			name := process.Namespec{Group: d.pool, Process: m.name}
-			found = append(found, StalledListener{Name: name, Cause: cause, Since: m.progressAt})
+			found = append(found, Stall{Name: name, Cause: cause, Since: m.progressAt})
 		}
 	}
 	return found
 }
 
-func (d *dispatcher) diagnoseStall(m *member, now time.Time) (cause StallCause, isStalled bool) {
+func (d *dispatcher) diagnoseStall(m *Member, now time.Time) (cause StallCause, isStalled bool) {
 	timeout := stallTimeout
 	if !m.wasReady || d.buffer.len() >= d.size {
 		timeout = shortStallTimeout

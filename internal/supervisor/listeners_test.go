@@ -12,10 +12,11 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/supervisor/listeners"
 )
 
-// listeners returns an event listener pool with one process per command.
-func listeners(name string, size int, events []string, commands ...string) config.Group {
+// listenerGroup returns an event listener pool with one process per command.
+func listenerGroup(name string, size int, events []string, commands ...string) config.Group {
 	g := config.Group{
 		Name:     name,
 		Kind:     config.EventListener,
@@ -31,7 +32,7 @@ func listeners(name string, size int, events []string, commands ...string) confi
 }
 
 func TestListenerHearsTheFirstEvents(t *testing.T) {
-	groups := []config.Group{listeners("ears", 100, []string{"EVENT"}, "listen"), program("p", "run", startSecs(0))}
+	groups := []config.Group{listenerGroup("ears", 100, []string{"EVENT"}, "listen"), program("p", "run", startSecs(0))}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		w.Start()
 		synctest.Wait()
@@ -47,8 +48,8 @@ func TestListenerHearsTheFirstEvents(t *testing.T) {
 
 func TestPoolsHearTheirTypesOnly(t *testing.T) {
 	groups := []config.Group{
-		listeners("remote", 10, []string{"REMOTE_COMMUNICATION"}, "listen"),
-		listeners("states", 10, []string{"PROCESS_STATE_FATAL", "TICK_60"}, "listen"),
+		listenerGroup("remote", 10, []string{"REMOTE_COMMUNICATION"}, "listen"),
+		listenerGroup("states", 10, []string{"PROCESS_STATE_FATAL", "TICK_60"}, "listen"),
 		program("p", "exit 1 0.1", retries(0)),
 	}
 	inWorld(t, groups, func(t *testing.T, w *world) {
@@ -66,17 +67,17 @@ func TestPoolsHearTheirTypesOnly(t *testing.T) {
 }
 
 func TestPoolBuffersAndOverflows(t *testing.T) {
-	inWorld(t, []config.Group{listeners("ears", 3, []string{"REMOTE_COMMUNICATION"}, "listen")},
+	inWorld(t, []config.Group{listenerGroup("ears", 3, []string{"REMOTE_COMMUNICATION"}, "listen")},
 		func(t *testing.T, w *world) {
 			for i := range 5 {
 				w.SendRemoteComm("n", fmt.Sprint(i))
 				synctest.Wait()
-				if got, want := w.Pools(), (Pool{
+				if got, want := w.Pools(), (listeners.Stats{
 					Name:    "ears",
 					Queued:  min(i+1, 3),
 					Size:    3,
 					Dropped: uint64(max(i-2, 0)),
-				}); !slices.Equal(got, []Pool{want}) {
+				}); !slices.Equal(got, []listeners.Stats{want}) {
 					t.Errorf("pools %+v, want %+v", got, want)
 				}
 			}
@@ -85,7 +86,8 @@ func TestPoolBuffersAndOverflows(t *testing.T) {
 				"ERRO pool ears event buffer overflowed, discarding event 2"})
 			w.Start() // The listener starts while events are already buffered.
 			synctest.Wait()
-			if got, want := w.Pools(), (Pool{Name: "ears", Size: 3, Dropped: 2}); !slices.Equal(got, []Pool{want}) {
+			want := []listeners.Stats{{Name: "ears", Size: 3, Dropped: 2}}
+			if got := w.Pools(); !slices.Equal(got, want) {
 				t.Errorf("pools %+v, want %+v", got, want)
 			}
 			expect(t, "heard", w.spawner.listened(),
@@ -95,7 +97,7 @@ func TestPoolBuffersAndOverflows(t *testing.T) {
 }
 
 func TestPoolPassesByWhoDoesNotTakeEvents(t *testing.T) {
-	inWorld(t, []config.Group{listeners("ears", 10, []string{"REMOTE_COMMUNICATION"}, "mute", "deaf", "listen")},
+	inWorld(t, []config.Group{listenerGroup("ears", 10, []string{"REMOTE_COMMUNICATION"}, "mute", "deaf", "listen")},
 		func(t *testing.T, w *world) {
 			w.Start()
 			for i := range 3 {
@@ -111,7 +113,7 @@ func TestPoolPassesByWhoDoesNotTakeEvents(t *testing.T) {
 // TestListenerDoesNotHearItself checks that a listener's stdout produces no log events, which would cause an
 // endless loop.
 func TestListenerDoesNotHearItself(t *testing.T) {
-	g := listeners("ears", 10, []string{"PROCESS_LOG", "REMOTE_COMMUNICATION"}, "listen")
+	g := listenerGroup("ears", 10, []string{"PROCESS_LOG", "REMOTE_COMMUNICATION"}, "listen")
 	g.Specs[0].Stdout.EventsEnabled = true
 	inWorld(t, []config.Group{g}, func(t *testing.T, w *world) {
 		w.Start()
@@ -122,7 +124,7 @@ func TestListenerDoesNotHearItself(t *testing.T) {
 }
 
 func TestRemovedPoolHearsNothing(t *testing.T) {
-	inWorld(t, []config.Group{listeners("ears", 10, []string{"EVENT"}, "listen")}, func(t *testing.T, w *world) {
+	inWorld(t, []config.Group{listenerGroup("ears", 10, []string{"EVENT"}, "listen")}, func(t *testing.T, w *world) {
 		w.Start()
 		if _, err := w.StopGroup(t.Context(), "ears", true); err != nil {
 			t.Fatal(err)
@@ -140,7 +142,7 @@ func TestRemovedPoolHearsNothing(t *testing.T) {
 // TestListenerThatRefuses checks that a rejected event is retried at once, then with growing backoff, until the
 // listener accepts it.
 func TestListenerThatRefuses(t *testing.T) {
-	inWorld(t, []config.Group{listeners("ears", 10, []string{"REMOTE_COMMUNICATION"}, "refuse 6")},
+	inWorld(t, []config.Group{listenerGroup("ears", 10, []string{"REMOTE_COMMUNICATION"}, "refuse 6")},
 		func(t *testing.T, w *world) {
 			w.Start()
 			w.spawner.take()
@@ -159,7 +161,7 @@ func TestListenerThatRefuses(t *testing.T) {
 // TestEventIsForTheChildThatWasAsked kills a listener. Its successor must not receive an event before it
 // reports READY.
 func TestEventIsForTheChildThatWasAsked(t *testing.T) {
-	groups := []config.Group{listeners("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}
+	groups := []config.Group{listenerGroup("ears", 10, []string{"PROCESS_STATE_EXITED"}, "listen")}
 	change := func(d *Deps) {
 		notify := d.Notify
 		d.Notify = func(ev event.Event) { // The delay lets the pool run ahead of the actor.
@@ -187,7 +189,7 @@ func TestEventIsForTheChildThatWasAsked(t *testing.T) {
 }
 
 func TestListenersHearOfTheEndOfAllOthers(t *testing.T) {
-	ears := listeners("ears", 100, []string{"PROCESS_STATE_STOPPING", "PROCESS_STATE_STOPPED",
+	ears := listenerGroup("ears", 100, []string{"PROCESS_STATE_STOPPING", "PROCESS_STATE_STOPPED",
 		"SUPERVISOR_STATE_CHANGE_STOPPING"}, "listen")
 	ears.Priority = 5000 // With this priority, Supervisor would stop the listeners first.
 	inWorld(t, []config.Group{groupOf("one", 1, member1("a", "linger 1")), groupOf("two", 2, member1("b", "run")),
@@ -217,10 +219,10 @@ func TestShutdownWaitsForNoStuckListener(t *testing.T) {
 	for command, want := range map[string]time.Duration{
 		"mute":        0,
 		"deaf":        0,
-		"stuck":       listenerTimeout,
+		"stuck":       3 * time.Second, // A pool waits so long for a result.
 		"refuse 1000": 0,
 	} {
-		inWorld(t, []config.Group{listeners("ears", 100, []string{"PROCESS_STATE_STOPPED"}, command),
+		inWorld(t, []config.Group{listenerGroup("ears", 100, []string{"PROCESS_STATE_STOPPED"}, command),
 			program("p", "run")}, func(t *testing.T, w *world) {
 			w.Start()
 			time.Sleep(2 * time.Second)
@@ -232,23 +234,8 @@ func TestShutdownWaitsForNoStuckListener(t *testing.T) {
 	}
 }
 
-// TestResultsArePrinted checks the formatting of results from listeners like those of the Python package
-// supervisor-stdout.
-func TestResultsArePrinted(t *testing.T) {
-	for _, c := range []struct{ result, want string }{
-		{"processname:web groupname:web pid:7 channel:stdout\none\ntwo\n", "web stdout | one\nweb stdout | two\n"},
-		{"processname:web groupname:web pid:7 channel:stderr\nno end", "web stderr | no end\n"},
-		{"web stdout | made by the listener\n", "web stdout | made by the listener\n"},
-		{"", ""},
-	} {
-		if got := string(formatRelayed(c.result)); got != c.want {
-			t.Errorf("%q is printed as %q, not %q", c.result, got, c.want)
-		}
-	}
-}
-
 func TestUnknownEventType(t *testing.T) {
-	_, err := New(&config.Config{Groups: []config.Group{listeners("ears", 1, []string{"NOISE"})}},
+	_, err := New(&config.Config{Groups: []config.Group{listenerGroup("ears", 1, []string{"NOISE"})}},
 		Deps{Spawner: &fakeSpawner{}, Bus: event.NewBus(), Log: &activitylog.Log{}})
 	if err == nil || !strings.Contains(err.Error(), `unknown event type "NOISE"`) {
 		t.Errorf("got %v", err)
