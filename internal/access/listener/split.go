@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
@@ -19,6 +18,10 @@ const (
 	StreamByte byte = 0xFE // StreamByte begins a gossip stream.
 	PacketByte byte = 0xFD // PacketByte begins a connection that carries framed gossip packets.
 )
+
+// HopByte is the first byte of a connection from one ingress to another. The daemon's port reads it, and hands the
+// connection to its ingress. A TLS handshake follows.
+const HopByte byte = 0xF8
 
 // FirstByteTimeout is how long a new connection may take to send its first byte.
 const FirstByteTimeout = 10 * time.Second
@@ -162,7 +165,7 @@ func (s *Split) routeConn(c net.Conn) {
 		s.handshake(&peekedConn{Conn: c, first: first[0], unread: true})
 	case s.secure != nil && (first[0] == StreamByte || first[0] == PacketByte):
 		c.Close()
-	case first[0] == route.HopByte:
+	case first[0] == HopByte:
 		s.Hops.deliver(c)
 	case first[0] == StreamByte:
 		s.Streams.deliver(c)

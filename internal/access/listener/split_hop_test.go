@@ -5,15 +5,13 @@ import (
 	"net"
 	"testing"
 	"time"
-
-	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 )
 
 func TestHopsKeepTheirDescriptor(t *testing.T) {
 	s, addr := start(t, time.Hour)
 	refused := dial(t, addr)
 	refused.SetDeadline(time.Now().Add(time.Minute))
-	refused.Write([]byte{route.HopByte})
+	refused.Write([]byte{HopByte})
 	if _, err := refused.Read(make([]byte, 1)); err != io.EOF {
 		t.Fatalf("a hop to a closed outlet got %v, want EOF", err)
 	}
@@ -22,7 +20,7 @@ func TestHopsKeepTheirDescriptor(t *testing.T) {
 		t.Fatal(err)
 	}
 	out := dial(t, addr)
-	out.Write([]byte{route.HopByte, 'x'})
+	out.Write([]byte{HopByte, 'x'})
 	out.Close()
 	in, err := s.Hops.Accept()
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 )
@@ -85,7 +86,7 @@ func (p *Proxy) dialPeer(ctx context.Context, timeout time.Duration, peer *route
 		return nil, err
 	}
 	secured := tls.Client(c, p.hopClientConfig(peer.Key))
-	_, err = c.Write([]byte{route.HopByte})
+	_, err = c.Write([]byte{listener.HopByte})
 	if err == nil {
 		err = secured.HandshakeContext(ctx)
 	}

@@ -19,6 +19,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/process/domain"
 )
@@ -338,7 +339,7 @@ func (l hopListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	var first [1]byte
-	if _, err := c.Read(first[:]); err != nil || first[0] != route.HopByte {
+	if _, err := c.Read(first[:]); err != nil || first[0] != listener.HopByte {
 		c.Close()
 	}
 	return c, nil

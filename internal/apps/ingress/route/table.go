@@ -8,10 +8,6 @@ import (
 	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
-// HopByte is the first byte of a connection from one ingress to another. The daemon's port reads it, and hands the
-// connection to its ingress. A TLS handshake follows.
-const HopByte byte = 0xF8
-
 // Table is all that an ingress knows about the cluster. Each table replaces the previous one.
 type Table struct {
 	// Node is the name of the node of this ingress.
