@@ -3,14 +3,14 @@ package child
 import (
 	"strconv"
 
-	"github.com/supvisors/supvisors/internal/apps/ingress/static"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/staticargs"
 )
 
 // staticServerArgs returns the arguments with which Self serves the folder of a static program. A user can execute
 // that path even if the binary was replaced, or lies in a folder that the user cannot enter.
 func staticServerArgs(spec *process.Spec) []string {
-	o := static.Options{
+	o := staticargs.Options{
 		Address:  ":" + strconv.Itoa(spec.Replica.Port),
 		AppPath:  spec.App.Path(),
 		Folder:   spec.Static.Folder,

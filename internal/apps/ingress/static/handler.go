@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process/domain"
+	"github.com/supvisors/supvisors/internal/supervisor/staticargs"
 )
 
 const (
@@ -36,7 +37,7 @@ type handler struct {
 	log      *log.Logger
 }
 
-func newHandler(o Options, logger *log.Logger) (*handler, error) {
+func newHandler(o staticargs.Options, logger *log.Logger) (*handler, error) {
 	s, err := openSite(o)
 	if err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package static
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"log"
@@ -12,10 +11,9 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
-)
 
-// Command is the hidden first argument that makes the daemon's binary run Main.
-const Command = "static-server"
+	"github.com/supvisors/supvisors/internal/supervisor/staticargs"
+)
 
 const (
 	readTimeout = 10 * time.Second
@@ -24,37 +22,15 @@ const (
 	stallTimeout = 5 * time.Minute
 )
 
-// Options describes a server.
-type Options struct {
-	// Address is the HOST:PORT on which the server listens.
-	Address string `json:"address"`
-	// AppPath is the path of the app. The server follows no link that leaves it.
-	AppPath string `json:"app_path"`
-	// Folder is the absolute path of the site.
-	Folder string `json:"folder"`
-	// Fallback is the page for paths without a file, relative to Folder. It may be empty.
-	Fallback string `json:"fallback,omitempty"`
-	// PrivateFiles lists the absolute paths of the files with the program's variables, which are never served.
-	PrivateFiles []string `json:"private_files,omitempty"`
-	// Locations lists the entries of the program's domain as NAME[/PATH]. Each becomes an argument of its own, because
-	// Linux limits the length of an argument.
-	Locations []string `json:"-"`
-}
-
-// Args returns the argument vector with which the daemon's binary runs the server.
-func (o Options) Args() []string {
-	text, _ := json.Marshal(o) // Encoding strings cannot fail.
-	return append([]string{"supvisors", Command, string(text)}, o.Locations...)
-}
-
-// Main runs a server until it gets a signal, and returns the exit status. args are the arguments after Command.
+// Main runs a server until it gets a signal, and returns the exit status. args are the arguments after
+// [staticargs.Command].
 func Main(args []string, stdout, stderr io.Writer) int {
-	var o Options
-	if len(args) == 0 || json.Unmarshal([]byte(args[0]), &o) != nil {
-		fmt.Fprintf(stderr, "Error: %s is not a command for users: the daemon runs it for the option static\n", Command)
+	o, isValid := staticargs.Parse(args)
+	if !isValid {
+		fmt.Fprintf(stderr, "Error: %s is not a command for users: the daemon runs it for the option static\n",
+			staticargs.Command)
 		return 2
 	}
-	o.Locations = args[1:]
 	// The name would be "exe". Only ps shows it, so an error does no harm.
 	_ = os.WriteFile("/proc/self/comm", []byte("static"), 0)
 	// The option stopsignal may name any of these signals.
@@ -69,7 +45,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 }
 
 // run checks the site before it opens the port, so that a replica without its files never becomes ready.
-func run(ctx context.Context, o Options, stdout, stderr io.Writer) error {
+func run(ctx context.Context, o staticargs.Options, stdout, stderr io.Writer) error {
 	h, err := newHandler(o, log.New(stderr, "", 0))
 	if err != nil {
 		return err

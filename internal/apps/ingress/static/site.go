@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/supervisor/staticargs"
 )
 
 const (
@@ -47,7 +49,7 @@ type site struct {
 }
 
 // openSite returns an error for users unless the folder and the fallback page can be served.
-func openSite(o Options) (*site, error) {
+func openSite(o staticargs.Options) (*site, error) {
 	s := &site{folder: o.Folder}
 	var err error
 	s.realAppPath, err = findRealPath(o.AppPath)

@@ -18,18 +18,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/supervisor/staticargs"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
 // A testApp is the path of an app with one version, whose site is the folder dist.
 type testApp struct {
 	testing.TB
-	Options
+	staticargs.Options
 }
 
 func newTestApp(t testing.TB) *testApp {
 	path := filepath.Join(t.TempDir(), "shop")
-	a := &testApp{TB: t, Options: Options{AppPath: path, Folder: path + "/releases/1/dist"}}
+	a := &testApp{TB: t, Options: staticargs.Options{AppPath: path, Folder: path + "/releases/1/dist"}}
 	a.write("index.html", "home")
 	return a
 }
@@ -258,7 +259,7 @@ func TestStartErrors(t *testing.T) {
 	a := newTestApp(t)
 	a.link("out", t.TempDir())
 	a.write("bare/assets/.gitkeep", "")
-	for want, o := range map[string]Options{
+	for want, o := range map[string]staticargs.Options{
 		"dist/none does not exist: build it": {Folder: a.Folder + "/none"},
 		"dist/bare has no files: build it":   {Folder: a.Folder + "/bare"},
 		"not a directory":                    {Folder: a.Folder + "/index.html"},
