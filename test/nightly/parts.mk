@@ -10,6 +10,10 @@ MINUTES ?= 20
 APPS ?= django node ruby php go
 RELEASES ?= bdf2ba0a 73eea01c f4466b3b 6b3611c5
 
+# RUN_SCRIPT runs a Python script that imports the harness of the black-box tests.
+HARNESS = test/blackbox/harness
+RUN_SCRIPT = $(BUILT) PYTHONPATH=$(HARNESS) python3 -B
+
 PARTS = long race sim sim-new planted fuzz faults nemesis links steady pairs apps stacks ansible peer upgrade packages systemd platforms \
 	windows cross-client bench vulncheck
 .PHONY: all $(PARTS)
@@ -47,16 +51,17 @@ links:
 	test/nightly/links/run
 
 steady:
-	$(BUILT) python3 -B test/blackbox/conformance/steady.py $(MINUTES)
+	$(RUN_SCRIPT) test/nightly/steady/steady.py $(MINUTES)
 
 pairs:
-	$(BUILT) python3 -B test/blackbox/conformance/pairs.py
+	$(RUN_SCRIPT) $(HARNESS)/pairs.py
 
 apps:
-	@failed=; for app in $(APPS); do for test in "app_init.py $$app" "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
-		GO=$(GO) $(BUILT) python3 -B test/blackbox/conformance/$$test || failed="$$failed ($$test)"; \
+	@failed=; for app in $(APPS); do for test in "test/nightly/apps/app_init.py $$app" "$(HARNESS)/app_lifecycle.py $$app" \
+		"$(HARNESS)/app_requests.py $$app 1" "$(HARNESS)/app_requests.py $$app 3"; do \
+		GO=$(GO) $(RUN_SCRIPT) $$test || failed="$$failed ($$test)"; \
 	done; done; SERVERS=all test/blackbox/run test/blackbox/cases/ingress/real-servers.sh || failed="$$failed (real-servers.sh)"; \
-	for test in recipe_backup recipe_databases recipe_ci recipe_wildcard; do GO=$(GO) $(BUILT) python3 -B test/blackbox/conformance/$$test.py || failed="$$failed ($$test)"; done; \
+	for test in recipe_backup recipe_databases recipe_ci recipe_wildcard; do GO=$(GO) $(RUN_SCRIPT) test/nightly/apps/$$test.py || failed="$$failed ($$test)"; done; \
 	test/blackbox/run test/blackbox/cases/apps/init-laravel.sh || failed="$$failed (init-laravel.sh)"; \
 	[ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
@@ -64,7 +69,7 @@ stacks:
 	$(BUILT) test/nightly/stacks/run $(STACKS)
 
 ansible:
-	$(BUILT) python3 -B test/blackbox/conformance/app_ansible.py
+	$(RUN_SCRIPT) test/nightly/ansible/app_ansible.py
 
 peer:
 	status=0; test/blackbox/run --retry --peer || status=1; $(BUILT) test/nightly/peer/run.py $(STORIES) && exit $$status

@@ -5,7 +5,8 @@ RUFF ?= ruff
 MYPY ?= mypy
 SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
 ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
-TYPED_HARNESS = $(patsubst %,test/blackbox/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts link_figures link_lab link_table network on_call pairs probes recipe_backup recipe_ci recipe_databases recipe_page recipe_wildcard slow_links steady visits waiting) test/nightly/nemesis/run $(wildcard test/nightly/nemesis/*.py)
+TYPED_HARNESS = $(patsubst %,test/blackbox/harness/%.py,app_lifecycle app_requests children example_apps hosts link_lab link_table network on_call pairs probes recipe_page slow_links visits waiting)
+TYPED_NIGHTLY = test/nightly/nemesis/run $(wildcard $(patsubst %,test/nightly/%/*.py,ansible apps links nemesis steady))
 SCRIPTS = $(wildcard .ci/* test/source/check-cases test/blackbox/cases/*.bash test/nightly/fuzz/run test/nightly/systemd/* test/nightly/windows/run test/nightly/windows/wine test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
 CASES = $(wildcard test/blackbox/cases/*/*.sh)
 
@@ -31,10 +32,10 @@ scripts:
 	$(RUFF) format --diff
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/blackbox/runner $(patsubst %,test/bench/bench_%.py,apps build data deploy nodes scale)
 	$(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/bench/bench_lines.py test/bench/bench_bursts.py
-	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
+	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS) $(TYPED_NIGHTLY)
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/links/run
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/stacks/run $(wildcard test/nightly/stacks/*.py)
-	MYPYPATH=test/blackbox/conformance $(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/nightly/peer
+	MYPYPATH=test/blackbox/harness $(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/nightly/peer
 	@echo shellcheck; shellcheck $(SCRIPTS)
 	test/source/check-cases
 	@echo shfmt; $(SHFMT) --diff $(SCRIPTS) $(CASES)

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
-from .jobs import CONFORMANCE, ROOT, WORKER, Job, Kind, python_for
+from .jobs import ROOT, WORKER, Job, Kind, python_for
 
 # A case exits with this status if it cannot be tried on this machine. The convention is that of Automake.
 EXIT_SKIPPED = 77
@@ -81,7 +81,7 @@ def run_case(job: Job, prefix: list[str]) -> Result:
         os.chmod(folder, 0o755)  # Some cases run programs as other users.
         os.chmod(races, 0o1777)
         race_options = f"log_path={races}/report atexit_sleep_ms=0"
-        variables = {"TMPDIR": folder, "CONFORMANCE": str(CONFORMANCE), "GORACE": race_options}
+        variables = {"TMPDIR": folder, "GORACE": race_options}
         status, output = run_process([*prefix, *command], variables, job.timeout)
         report = next(Path(races).iterdir(), None)
         if report:

@@ -17,6 +17,9 @@ import unittest
 from pathlib import Path
 from typing import Any, TextIO
 
+# The suites and cases import the modules of this folder by their names.
+HARNESS = Path(__file__).resolve().parents[1] / "harness"
+
 SETUP_FUNCTIONS = {"setUp", "setUpClass", "setUpModule"}
 
 
@@ -104,7 +107,7 @@ def run_case(path: str) -> None:
 
 
 def main(command: str, file: str, *arguments: str) -> None:
-    sys.path[0] = str(Path(__file__).resolve().parents[1] / "conformance")
+    sys.path[0] = str(HARNESS)
     if command == "case":
         run_case(file)
         return

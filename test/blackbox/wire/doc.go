@@ -8,5 +8,5 @@
 // Wire creates both devices, and runs until its input ends. Each line of the input is a link in JSON, which applies
 // from then on. Wire confirms it with a line that has the number of IP bytes carried so far, in both directions.
 //
-// Start reading at link.go. The tests use this program through test/blackbox/conformance/slow_links.py.
+// Start reading at link.go. The tests use this program through test/blackbox/harness/slow_links.py.
 package main

@@ -12,7 +12,7 @@ from outcome import Outcome, decode_outcomes
 from story import Story
 
 HERE = Path(__file__).resolve().parent
-CONFORMANCE = HERE.parents[1] / "blackbox/conformance"
+HARNESS = HERE.parents[1] / "blackbox/harness"
 
 
 class PlayError(Exception):
@@ -38,7 +38,7 @@ class Daemon:
         env = {
             **os.environ,
             "SUPERVISORD": str(self.path),
-            "PYTHONPATH": os.pathsep.join([*inherited, str(CONFORMANCE)]),
+            "PYTHONPATH": os.pathsep.join([*inherited, str(HARNESS)]),
             "CLUSTER_HOST": "10.77.0.1",  # This address has no name, so the harness mounts a private /etc/hosts.
         }
         command = [sys.executable, "-B", str(HERE / "player.py"), str(story.seed)]

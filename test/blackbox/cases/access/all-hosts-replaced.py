@@ -3,14 +3,10 @@
 # needs: root ip unshare setpriv
 # weight: 7
 import contextlib
-import os
 import socket
-import sys
 import threading
 from functools import partial
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, Host, need, right, wait, whole, wrong
 from probes import app

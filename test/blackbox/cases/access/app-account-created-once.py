@@ -3,10 +3,7 @@
 # the user ID, and lock the app out of its files.
 # needs: root ip unshare setpriv useradd
 import os
-import sys
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, Host, need, right, whole, wrong
 

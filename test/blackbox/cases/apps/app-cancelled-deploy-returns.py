@@ -2,10 +2,7 @@
 # One host is cut off during a deploy, which a rollback then cancels. The version must stay withdrawn.
 # needs: root ip unshare setpriv
 import os
-import sys
 import threading
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, cluster, cut, heal, need, right, wait, whole
 from probes import WEB, app, flag, runs

@@ -2,9 +2,6 @@
 # A drained host has no veto, neither by a failing prepare nor by a full disk. It catches up without a command.
 # needs: root ip unshare setpriv
 import os
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, cluster, right, wait, wrong
 from probes import WEB, app, flag, picture, runs

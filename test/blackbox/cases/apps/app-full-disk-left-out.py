@@ -2,9 +2,6 @@
 # The Master, which also receives the uploads, has too little space. Its replicas move, or keep running if they cannot.
 # needs: root ip unshare setpriv
 import os
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, cluster, right, wait, wrong
 from probes import WEB, app, flag, live, picture, runs

@@ -2,13 +2,9 @@
 # A version keeps its Git commit through a rollback and a power cut. Lists and notifications show it.
 # A cancelled deploy is an event, but no problem.
 # needs: root ip unshare setpriv git
-import os
 import shlex
-import sys
 from pathlib import Path
 from threading import Thread
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CLIENT, FOLDER, Host, right, wait, wrong
 from probes import app

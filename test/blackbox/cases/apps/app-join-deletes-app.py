@@ -2,10 +2,7 @@
 # A server with apps joins a cluster. join refuses while the cluster has an app of the same name or port, and keeps the token.
 # It then brings the other app along, with its secret and its count.
 # needs: root ip unshare setpriv
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, right, wait, wrong
 from probes import app, live

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # join and doctor warn that the only replica of an app can move away from its data.
 # needs: root ip unshare setpriv
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, right, wait, wrong
 from probes import app

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # cluster init and join refuse a new name that would stop an app, and their advice works.
 # needs: root ip unshare setpriv
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, right, wait, wrong
 from probes import app, live

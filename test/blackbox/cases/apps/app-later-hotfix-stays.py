@@ -4,10 +4,6 @@
 # A second app, which the majority undeploys and the cut-off host then deploys, should keep its secret.
 # needs: root ip unshare setpriv
 import glob
-import os
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, cut, heal, need, right, wait, whole, wrong
 from probes import app, live, runs

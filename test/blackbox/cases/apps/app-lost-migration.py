@@ -2,10 +2,7 @@
 # A node is lost during prepare_once. Another one must need --force until that node is removed.
 # needs: root ip unshare setpriv
 import os
-import sys
 from concurrent.futures import ThreadPoolExecutor
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, cluster, need, right, wait, whole, wrong
 from probes import WEB, app

@@ -2,10 +2,7 @@
 # A host is cut off during a deploy. It must withdraw the version, and still be able to deploy alone.
 # needs: root ip unshare setpriv
 import os
-import sys
 from concurrent.futures import ThreadPoolExecutor
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, cluster, cut, heal, need, right, wait, whole, wrong
 from probes import WEB, app, events, runs

@@ -2,10 +2,7 @@
 # An app runs on three joined hosts. One loses power, and later one is cut off. The replicas should move to the other
 # hosts each time and run once after the network heals. Undeploying the app should leave no process.
 # needs: root ip unshare setpriv
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, cut, heal, need, right, wait, whole, wrong
 from probes import app, live, runs

@@ -1,11 +1,7 @@
 #!/usr/bin/env python3
 # The only host that has run the earlier versions is replaced. A rollback must still find them.
 # needs: root ip unshare setpriv
-import os
-import sys
 from functools import partial
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, need, right, wait, whole
 from probes import app, runs

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # A single server has a full disk. It refuses a deploy, but rolls back for good, and can undeploy.
 # needs: root ip unshare setpriv
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, right, wait, wrong
 from probes import WEB, app, live, picture, runs

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # A node is cut off during a deploy, and its prepare then fails. The job must run the new version, on another node.
 # needs: root ip unshare setpriv
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, cluster, cut, heal, need, right, wait, whole, wrong
 from probes import app, events, flag

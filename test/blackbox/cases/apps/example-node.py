@@ -3,10 +3,7 @@
 # should serve the right version after each step, and leave no process.
 # needs: root ip unshare setpriv
 # weight: 16
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from app_lifecycle import Lifecycle
 

@@ -3,10 +3,7 @@
 # app should run. "make nightly ONLY=pairs" also plays the methods that stop or restart something.
 # needs: root ip unshare setpriv
 # weight: 5
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from pairs import COMMANDS, METHODS, Effect, main
 

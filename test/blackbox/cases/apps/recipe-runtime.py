@@ -6,14 +6,10 @@
 import hashlib
 import http.server
 import io
-import os
 import shutil
-import sys
 import tarfile
 import threading
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, Host, right, wait, wrong
 from network import inside

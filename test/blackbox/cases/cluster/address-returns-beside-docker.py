@@ -3,11 +3,7 @@
 # address back, n3 should be a member. CONTROL=1 leaves the cable in.
 # needs: root ip unshare setpriv
 # weight: 4
-import os
-import sys
 import time
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, cluster, right, soon, whole, wrong
 

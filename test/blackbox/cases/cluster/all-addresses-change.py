@@ -3,10 +3,7 @@
 # The nodes should find each other, and run the one replica once. With CONTROL=1, they get their old addresses.
 # needs: root ip unshare setpriv
 # weight: 2
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, SUBNET, cluster, publish_names, right, soon, whole, wrong
 from probes import app, picture, runs

@@ -3,11 +3,7 @@
 # bridge. Both should start their local programs, and join the cluster once they get their addresses.
 # needs: root ip unshare setpriv
 # weight: 2
-import os
-import sys
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, publish_names, right, soon, whole, wrong
 from waiting import PATIENCE

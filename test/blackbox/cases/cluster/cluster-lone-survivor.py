@@ -5,9 +5,6 @@
 # weight: 6
 import os
 import subprocess
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CLIENT, FOLDER, cluster, need, right, wait, whole, wrong
 from probes import WEB, app, live, picture, runs

@@ -4,10 +4,7 @@
 # needs: root ip unshare setpriv
 # weight: 4
 import os
-import sys
 from concurrent.futures import ThreadPoolExecutor
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import FOLDER, cluster, cut, heal, need, right, wait, whole, wrong
 from probes import WEB, app, flag, runs

@@ -3,10 +3,7 @@
 # after the network has healed.
 # needs: root ip unshare setpriv
 # weight: 3
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, cluster, cut, heal, need, right, wait, whole, wrong
 from probes import flag

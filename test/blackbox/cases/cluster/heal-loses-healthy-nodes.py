@@ -3,10 +3,7 @@
 # new election, no third copy of what runs on n1.
 # needs: root ip
 # weight: 3
-import os
 import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
 from partition_harness import Net, app, prg, pulse, rules

@@ -3,10 +3,7 @@
 # should have the old password, not even that of a program with replicas=all on that host.
 # needs: root ip unshare setpriv
 # weight: 3
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, cluster, cut, heal, need, right, soon, wait, whole, wrong
 from probes import WEB, app, live, runs

@@ -3,10 +3,7 @@
 # It passes on the warnings of a deploy, and names the secret that the server sets aside.
 # needs: root ip unshare setpriv
 # weight: 3
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, right, wait, wrong
 from probes import app, live, runs

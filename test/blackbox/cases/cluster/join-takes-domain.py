@@ -3,10 +3,7 @@
 # domain. If the cluster gets the domain only after that check, its app still keeps the visitors, and can be deployed.
 # needs: root ip unshare setpriv python3
 # weight: 3
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, need, right, wait, whole, wrong
 from visits import site, visit

@@ -3,10 +3,7 @@
 # and their replicas, take over those of n3, and accept a deploy. Without the firewall, n3 should return.
 # needs: root ip unshare setpriv
 # weight: 6
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import right, soon, wait, whole, wrong
 from link_lab import Lab

@@ -3,10 +3,7 @@
 # Master, and no program should restart or run twice.
 # needs: root ip unshare setpriv
 # weight: 3
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from link_table import play
 

@@ -3,10 +3,7 @@
 # lost, no program restarted and no job missed.
 # needs: root ip unshare setpriv
 # weight: 4
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from link_table import play
 

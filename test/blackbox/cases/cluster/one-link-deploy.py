@@ -6,10 +6,7 @@
 # needs: root ip unshare setpriv
 # weight: 6
 import os
-import sys
 from concurrent.futures import ThreadPoolExecutor
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, cluster, need, right, switch, wait, whole, wrong
 from probes import WEB, app, live, picture, runs

@@ -3,10 +3,7 @@
 # at both ends of the link still take commands. CONTROL=1 leaves the cut out.
 # needs: root ip unshare setpriv
 # weight: 6
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, cluster, right, soon, wait, wrong
 from probes import app, live, picture, runs

@@ -5,12 +5,8 @@
 # needs: root ip unshare setpriv
 # weight: 4
 import json
-import os
-import sys
 import time
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, cut, heal, need, right, wait, whole, wrong
 from probes import app, live, runs

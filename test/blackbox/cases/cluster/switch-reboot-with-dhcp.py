@@ -4,10 +4,7 @@
 # CONTROL=1 omits the bridges.
 # needs: root ip unshare setpriv
 # weight: 4
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, cluster, need, right, soon, wait, whole, wrong
 from probes import WEB, app, events, live, picture, runs

@@ -4,11 +4,7 @@
 # undeploy must close the app's folder, although these commands have left their own folder in it.
 # needs: root ip unshare setpriv
 # weight: 3
-import os
-import sys
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from example_apps import require
 from hosts import FOLDER, cluster, right, wait, wrong

@@ -3,12 +3,8 @@
 # upgraded. No alert should be sent, and the list of problems should never have an error.
 # needs: root ip unshare setpriv
 # weight: 14
-import os
-import sys
 from concurrent import futures
 from typing import Any
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import need, right, soon, wait, whole, wrong
 from on_call import MACHINE_CHECKS, Site, doctor

@@ -8,15 +8,12 @@
 import os
 import re
 import signal
-import sys
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import EXIT_TIMED_OUT, FOLDER, ROLLOUT_PATIENCE, Host, need, right, say, wait, whole, wrong
 from on_call import MACHINE_CHECKS, Site, assistant, dashboard, doctor, get, metric

@@ -3,10 +3,7 @@
 # one, a rollback, a restart and an upgrade in place. "make nightly" does more of this, with all examples.
 # needs: root ip unshare setpriv
 # weight: 16
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from app_requests import Trial
 

@@ -4,11 +4,8 @@
 # needs: root ip unshare setpriv curl
 import os
 import shutil
-import sys
 import tempfile
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import DAEMON, cluster, need, right, wait, whole
 

@@ -2,11 +2,7 @@
 # One disk is full. Commands take effect, succeed, and name that node. They fail if no node can store them.
 # needs: root ip unshare setpriv
 # weight: 3
-import os
-import sys
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, cluster, right, wait, wrong
 from probes import app, live, picture, runs

@@ -3,11 +3,7 @@
 # brief. One should say that the deaf host is flapping.
 # needs: root ip unshare setpriv
 # weight: 8
-import os
-import sys
 import time
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import need, right, soon, switch, wait, whole, wrong
 from on_call import MACHINE_CHECKS, Site

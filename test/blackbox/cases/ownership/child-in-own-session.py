@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # A worker has its own session, as in PostgreSQL, and the daemon is killed. The worker must end with the lease.
 # needs: root ip
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from _owner import expect_failover, start_owner
 from partition_harness import program

@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # A program is FATAL because its pre_start fails. The cluster must see that.
 # needs: root ip
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from _owner import expect_fatal
 from partition_harness import pulse

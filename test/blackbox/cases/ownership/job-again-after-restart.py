@@ -3,10 +3,7 @@
 # not be done again.
 # needs: root ip
 # weight: 5
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
 from harness import PATIENCE

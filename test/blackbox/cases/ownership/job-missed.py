@@ -2,10 +2,7 @@
 # The node of a job with catch_up is cut off a second before a run. Another node must do that run.
 # needs: root ip
 # weight: 5
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
 from partition_harness import Net, app, once, prg, rules

@@ -2,9 +2,6 @@
 # The folder of a lease is removed. The daemon must create it again, and the process must keep running.
 # needs: root ip
 import os
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import re
 import shutil
 import time

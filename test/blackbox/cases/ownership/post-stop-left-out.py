@@ -2,9 +2,6 @@
 # The daemon is killed, the watchdog ends the process, and the daemon comes back. post_stop must run then.
 # needs: root ip
 import os
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from _owner import end, start_owner, within
 from harness import PATIENCE

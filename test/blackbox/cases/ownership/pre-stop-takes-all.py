@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # pre_stop is slow, and the node is cut off. check must warn, and the program must still get its stop signal.
 # needs: root ip
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from _owner import end, start_owner
 from partition_harness import pulse, wait_until

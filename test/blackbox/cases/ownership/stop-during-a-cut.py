@@ -3,10 +3,7 @@
 # returns. A stop on a node that is cut off must not report success while db runs elsewhere.
 # needs: root ip
 # weight: 3
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
 from _owner import end, start_owner, within

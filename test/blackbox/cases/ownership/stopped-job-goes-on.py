@@ -2,10 +2,7 @@
 # A user stops a running job under QUORUM with stop_process, the command for the whole cluster. If it says "stopped",
 # no run may follow.
 # needs: root ip
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
 from harness import PATIENCE

@@ -2,9 +2,6 @@
 # A user kills the daemon and its watchdog. The program and its worker in another session must still end.
 # needs: root ip
 import os
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import signal
 import time
 

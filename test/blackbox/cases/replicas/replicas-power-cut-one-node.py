@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 # After a power cut, three hosts boot one after the other. Each must get a replica again.
 # needs: root ip unshare setpriv
-import os
-import sys
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import cluster, right, wait, wrong
 from probes import app, live, picture, runs

@@ -5,11 +5,8 @@
 # weight: 2
 import os
 import signal
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import Host, right, soon, wait, wrong
 from probes import flag

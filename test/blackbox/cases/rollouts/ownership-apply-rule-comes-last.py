@@ -4,8 +4,6 @@
 # needs: root ip
 import os
 import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
 from partition_harness import Net, app, prg, pulse, rules

@@ -35,7 +35,7 @@ def run(files: dict[str, str]) -> subprocess.CompletedProcess[str]:
         shutil.copytree(TEST / "runner", copy / "runner", ignore=shutil.ignore_patterns("__pycache__"))
         shared = {
             name: (TEST / name).read_text()
-            for name in ("run", "cases/lib.bash", "conformance/harness.py", "conformance/children.py")
+            for name in ("run", "cases/lib.bash", "harness/harness.py", "harness/children.py")
         }
         for name, text in (shared | files).items():
             (copy / name).parent.mkdir(parents=True, exist_ok=True)
