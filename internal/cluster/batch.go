@@ -138,7 +138,7 @@ func (c *Core) reconcile() {
 	c.runStateMachine()
 	c.planMissingRequests()
 	c.replicas.reconcile()
-	c.storeFrozen()
+	c.freezer.store()
 	c.shareModes()
 	c.shareRecords()
 	c.saveRecords()

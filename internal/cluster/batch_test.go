@@ -77,12 +77,12 @@ func TestSightsLeaveViewsAlone(t *testing.T) {
 	l := operation(t, "", nil)
 	l.delta("n2", Delta{ModesChange: &ModesChange{Instances: map[string]InstanceState{"n3": InstanceChecking}}})
 	before := l.c.View().Instance("n2").Modes
-	if l.c.isTopologyAgreed() {
+	if l.c.election.isTopologyAgreed() {
 		t.Error("united while n2 checks n3")
 	}
 	l.delta("n2", Delta{ModesChange: &ModesChange{Instances: map[string]InstanceState{"n3": InstanceRunning}}})
 	if now := l.c.View().Instance("n2").Modes; before.Instances["n3"] != InstanceChecking ||
-		now.Instances["n3"] != InstanceRunning || !l.c.isTopologyAgreed() {
-		t.Errorf("n2 saw %v and sees %v; united: %v", before.Instances, now.Instances, l.c.isTopologyAgreed())
+		now.Instances["n3"] != InstanceRunning || !l.c.election.isTopologyAgreed() {
+		t.Errorf("n2 saw %v and sees %v; united: %v", before.Instances, now.Instances, l.c.election.isTopologyAgreed())
 	}
 }

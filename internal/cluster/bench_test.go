@@ -117,7 +117,7 @@ func BenchmarkLaunch(b *testing.B) {
 				l.delta(n.id.Nick, Delta{ModesChange: change})
 			}
 		}
-		if l.wait(batchInterval); !l.c.isTopologyAgreed() {
+		if l.wait(batchInterval); !l.c.election.isTopologyAgreed() {
 			b.Fatal("the nodes are not united")
 		}
 	})

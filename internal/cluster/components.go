@@ -7,8 +7,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The Core delegates replicas to a replicaScheduler, and their settings to a settingsStore. Apart from the
-// configuration and the nodeTable, these components see the Core only through the interfaces in this file.
+// The Core delegates the choice of the Master to an election, partition_policy FREEZE to a freezer, replicas to a
+// replicaScheduler, and their settings to a settingsStore. Apart from the configuration and the nodeTable, these
+// components see the Core only through the interfaces in this file.
 
 // currentStep provides the time of the running Step, and collects its effects.
 type currentStep interface {
@@ -16,6 +17,28 @@ type currentStep interface {
 	emit(e Effect)
 	log(level Level, format string, args ...any)
 	share(d Delta)
+}
+
+// electionCore is the part of the Core that the election uses.
+type electionCore interface {
+	currentStep
+	handOverJobs(isAll bool)
+	setProblem(n *node, reason string)
+}
+
+// replicaSupport is the part of the replicaScheduler that the election uses.
+type replicaSupport interface {
+	hasPrograms() bool
+	knowsCalls(n *node) bool
+}
+
+// freezerCore is the part of the Core that the freezer uses.
+type freezerCore interface {
+	applications() []*application
+	emit(e Effect)
+	find(ns process.Namespec) *proc
+	touchProcess(p *proc)
+	wallNow() float64
 }
 
 // schedulerCore is the part of the Core that the replicaScheduler uses.
@@ -28,7 +51,6 @@ type schedulerCore interface {
 	replicaPartOf(request Request) (ControlReplicas, bool)
 	reportedInfo(n *node, ns process.Namespec) *ProcessInfo
 	requestWithReplicas(r Request, part ControlReplicas, by caller.Caller) (*replicaRequest, error)
-	resolve(names []string) []*node
 	sendOrder(to *node, o Order)
 	touchApplicationNamed(name string)
 	touchNode(n *node)
@@ -38,7 +60,6 @@ type schedulerCore interface {
 type settingsCore interface {
 	currentStep
 	lastSequence() uint64
-	runningNodes() []*node
 	touchNode(n *node)
 	wallNow() float64
 }
@@ -56,6 +77,8 @@ type settingsSubscriber interface {
 // initComponents creates the empty components of a new Core. They point to the Core, so it must not be copied.
 func (c *Core) initComponents() {
 	c.nodeTable = nodeTable{byID: map[string]*node{}}
+	c.election = election{nodeTable: &c.nodeTable, cfg: &c.cfg, core: c, replicas: &c.replicas}
+	c.freezer = freezer{nodeTable: &c.nodeTable, cfg: &c.cfg, core: c}
 	c.settings = settingsStore{nodeTable: &c.nodeTable, cfg: &c.cfg, core: c, replicas: &c.replicas}
 	c.replicas = replicaScheduler{
 		nodeTable: &c.nodeTable,

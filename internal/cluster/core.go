@@ -105,21 +105,6 @@ type Core struct {
 	lastTickAt time.Time
 
 	nodeTable
-	// running caches the result of runningNodes. It is nil if it must be recomputed.
-	running []*node
-	// voters lists the nodes that elect the Master while the nodes disagree about which of them are running. It
-	// is nil while they agree. See updateVoters.
-	voters []*node
-	// topologyChangedAt is when any node last changed the state in which it sees another node.
-	topologyChangedAt time.Time
-	// topologyVersion increases whenever any node changes the state in which it sees another node.
-	topologyVersion uint64
-	agreement       agreementCache
-	// hasChosenVoters is true if the local node has chosen its voters since the last topology change.
-	hasChosenVoters bool
-	// prefersHubs is true if the local node preferred hubs when it last chose its voters. A hub is a node that is
-	// connected to all other nodes; see findHubs.
-	prefersHubs bool
 	// suspendReason says why a name conflict keeps the local node out of the cluster. It is normally empty.
 	suspendReason string
 	apps          []*application // apps is sorted by name.
@@ -142,8 +127,6 @@ type Core struct {
 	missedStops []missedStop
 	failures    failureHandler
 	lost        []loss
-	// frozen is the union of the Frozen records of all nodes. reviewFrozen maintains it.
-	frozen []Frozen
 	// conciliated lists the conflicts that the last automatic conciliation handled.
 	conciliated   []*proc
 	conciliatedAt time.Time
@@ -180,13 +163,6 @@ type Core struct {
 	// failingOver lists the failed processes that the Master may have to move to another node.
 	failingOver []*proc
 
-	// hasFreezeRule is true once any process has had partition_policy FREEZE.
-	hasFreezeRule bool
-	// restoredFrozen holds the Frozen records from the previous run that are not shared with the peers yet.
-	restoredFrozen []Frozen
-	// storedFrozen is the list that was last written to disk with a SaveFrozen effect.
-	storedFrozen []Frozen
-
 	records recordSet
 	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
 	// modified.
@@ -195,6 +171,9 @@ type Core struct {
 	participants    map[string][]string
 	missingRequests []*missingRequest
 
+	// The components have their own state. See components.go.
+	election election
+	freezer  freezer
 	replicas replicaScheduler
 	settings settingsStore
 
@@ -214,8 +193,7 @@ func New(now time.Time, cfg Config) *Core {
 	if c.self == nil {
 		panic(fmt.Sprintf("cluster: the local node %s is missing from the list of nodes", cfg.Self))
 	}
-	c.restoredFrozen = slices.Clone(cfg.Frozen)
-	c.storedFrozen = cfg.Frozen
+	c.freezer.load(cfg.Frozen)
 	c.self.epoch = cfg.Epoch
 	c.self.coreIdentifiers = append([]string{}, cfg.Core...)
 	m := &c.self.modes
@@ -284,7 +262,7 @@ func (c *Core) isIdle() bool {
 	if c.state() != Operation && c.state() != Distribution {
 		return false
 	}
-	if !c.isTopologyAgreed() || c.hasJobs() {
+	if !c.election.isTopologyAgreed() || c.hasJobs() {
 		return false
 	}
 	backlog := len(c.lost) + len(c.starter.jobs) + len(c.starter.recent) + len(c.failures.open) + len(c.pending) +
@@ -305,7 +283,7 @@ func (c *Core) advanceClock(now time.Time) {
 	}
 	c.log(Warn, "the daemon was paused for %s, so the cluster's timeouts are extended", pause.Round(time.Second))
 	c.resumedAt = now
-	c.topologyChangedAt = c.topologyChangedAt.Add(pause)
+	c.election.extendTimeout(pause)
 	c.eachDelivery(func(d *delivery) {
 		if !d.deadline.IsZero() {
 			d.deadline = d.deadline.Add(pause)

@@ -16,8 +16,6 @@ import (
 // reasonDeaf is the DownReason.Reason of a deaf peer.
 const reasonDeaf = "it receives no messages from this node"
 
-func (c *Core) isDeaf(n *node) bool { return slices.Contains(c.self.modes.Deaf, n.id.Identifier) }
-
 // Hears reports whether the node with these Modes receives the updates of the node with the given identifier.
 func (m *Modes) Hears(identifier string) bool {
 	state := m.Instances[identifier]
@@ -43,7 +41,7 @@ func (c *Core) localSide() []*node {
 
 // findDeafNodes returns the running peers that hear no node of the local side.
 func (c *Core) findDeafNodes() []*node {
-	if c.self.state != InstanceRunning || c.isTopologyAgreed() {
+	if c.self.state != InstanceRunning || c.election.isTopologyAgreed() {
 		return nil
 	}
 	// If no peer hears the local node, the local node is at fault, and the peers continue without it. As a Master, the
@@ -95,17 +93,4 @@ func (c *Core) forgetDeafness(n *node) {
 	if c.isDeaf(n) {
 		c.self.modes.Deaf = without(slices.Clone(c.self.modes.Deaf), n.id.Identifier)
 	}
-}
-
-// isMasterPartlyDeaf reports whether a running node follows a Master that does not hear that node. The result is false
-// while any running node has a release that would not replace such a Master.
-func (c *Core) isMasterPartlyDeaf() bool {
-	running := c.runningNodes()
-	if slices.ContainsFunc(running, func(n *node) bool { return n.modes.Protocol < OneWayLinksProtocol }) {
-		return false
-	}
-	return slices.ContainsFunc(running, func(n *node) bool {
-		master := c.byID[n.modes.Master]
-		return master != nil && master.state == InstanceRunning && !master.modes.Hears(n.id.Identifier)
-	})
 }

@@ -2,7 +2,8 @@
 // runs which process, in which order applications start and stop, and what happens when a node or a process is
 // lost. Names, strategies, states and transitions follow Supvisors 0.19, which calls a node an "instance".
 //
-// Start reading at [Core.Step] in core.go, and at the events and effects in event.go.
+// Start reading at [Core.Step] in core.go, and at the events and effects in event.go. components.go lists the types to
+// which the Core delegates.
 //
 // # Guarantees
 //
@@ -37,8 +38,8 @@
 // readers. batch.go reconciles after events, and saved.go carries everything through an upgrade in place.
 //
 // Membership and election. node.go follows each node from its handshake to its loss, and availability.go covers nodes
-// that drain or leave. fsm.go moves the cluster through its nine states, and election.go chooses the Master. voters.go
-// and deafnodes.go keep elections working when some links fail.
+// that drain or leave. unresponsive.go and deafnodes.go cover peers whose links fail. fsm.go moves the cluster through
+// its nine states. The type election chooses the Master (election.go), and the nodes that vote for it (voters.go).
 //
 // Starting and stopping. Events only issue tickets (tickets.go): the requests of clients in request*.go and
 // sequence*.go, and elections, returning nodes and updates in autostarts.go. Package plan decides about each ticket
@@ -51,7 +52,7 @@
 // carries the records through a restart of all nodes.
 //
 // Failures and partitions. failure.go applies the strategies for lost processes and for the conflicts that
-// conflicts.go finds. freeze*.go and quorum.go implement the two partition policies.
+// conflicts.go finds. The type freezer (freeze*.go) and quorum.go implement the two partition policies.
 //
 // Replicas. The files replica_*.go form a scheduler of their own, with an overview in replica_programs.go. Every node
 // compares the replicas that a program should have with those that it has (replica_layout.go), and the Master repairs

@@ -48,7 +48,7 @@ func TestSelectMaster(t *testing.T) {
 				l.c.setInstance(l.c.byID[nick], InstanceStopped)
 			}
 			l.c.self.modes.Master = ""
-			l.c.selectMaster()
+			l.c.election.selectMaster()
 			if got := l.c.self.modes.Master; got != c.want {
 				t.Errorf("elected %s, want %s", got, c.want)
 			}

@@ -175,7 +175,7 @@ func (c *Core) clearObsoleteLoss(p *proc) {
 func (c *Core) dropHandledLosses() {
 	m := c.masterNode()
 	if len(c.lost) == 0 || effectiveState(&m.modes, &m.modes) != Operation || m.modes.State == Election ||
-		!c.isStable() || !m.seesRunning(c.self) {
+		!c.election.isStable() || !m.seesRunning(c.self) {
 		return
 	}
 	c.lost = slices.DeleteFunc(c.lost, func(l loss) bool {

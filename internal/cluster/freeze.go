@@ -31,26 +31,48 @@ func (f *Frozen) reason() string {
 	return "frozen: " + f.Nick + " is lost, and may have started it"
 }
 
+// freezer decides which processes are frozen. Its results are proc.frozen and the field Frozen of the local Modes.
+type freezer struct {
+	*nodeTable
+	cfg  *Config
+	core freezerCore
+
+	// active is the union of the records of all nodes that applied at the last review, without duplicates. A process
+	// that has such a record points to it in proc.frozen, and prefers one that has Ran set.
+	active []Frozen
+	// restored holds the records from the previous run that are not shared with the peers yet.
+	restored []Frozen
+	// stored is the list that was last written to disk. A SaveFrozen effect shares it, so it is never modified.
+	stored []Frozen
+	// hasRule is true once any process has had partition_policy FREEZE.
+	hasRule bool
+}
+
+// notePolicy must be called whenever a process gets its rules.
+func (f *freezer) notePolicy(policy rules.PartitionPolicy) {
+	f.hasRule = f.hasRule || policy == rules.Freeze
+}
+
 // freezeProcessesOf creates Frozen records for the processes that a lost node may be running. It must be called
 // before loseProcesses.
-func (c *Core) freezeProcessesOf(n *node) {
-	for _, app := range c.apps {
+func (f *freezer) freezeProcessesOf(n *node) {
+	for _, app := range f.core.applications() {
 		for _, p := range app.procs {
-			if f, mayRun := c.frozenBy(p, n); mayRun && c.isStillFrozen(f) {
-				f.Since = c.wallNow()
-				c.self.modes.Frozen = append(slices.Clip(c.self.modes.Frozen), f)
+			if r, mayRun := f.frozenBy(p, n); mayRun && f.isStillFrozen(r) {
+				r.Since = f.core.wallNow()
+				f.self.modes.Frozen = append(slices.Clip(f.self.modes.Frozen), r)
 				if p.ticket != nil {
 					p.ticket.OverridesFreeze = false // The user did not know of this loss.
 				}
 			}
 		}
 	}
-	c.reviewFrozen()
+	f.review()
 }
 
 // frozenBy returns the Frozen record that the loss of n would create for p, without the timestamp. The result
 // mayRun is true if p has partition_policy FREEZE and n may be running it.
-func (c *Core) frozenBy(p *proc, n *node) (f Frozen, mayRun bool) {
+func (f *freezer) frozenBy(p *proc, n *node) (r Frozen, mayRun bool) {
 	if p.rules.Partition != rules.Freeze || p.infos[n] == nil {
 		return Frozen{}, false
 	}
@@ -58,15 +80,15 @@ func (c *Core) frozenBy(p *proc, n *node) (f Frozen, mayRun bool) {
 	if p.app.rules.Distribution != rules.AllInstances {
 		allowed = p.app.rules.Identifiers
 	}
-	f = Frozen{Namespec: p.ns, Node: n.id.Identifier, Nick: n.id.Nick, Ran: slices.Contains(p.running, n)}
-	return f, f.Ran || slices.Contains(c.allowedNodes(allowed), n)
+	r = Frozen{Namespec: p.ns, Node: n.id.Identifier, Nick: n.id.Nick, Ran: slices.Contains(p.running, n)}
+	return r, r.Ran || slices.Contains(f.allowedNodes(allowed), n)
 }
 
 // distinctFrozen removes duplicate records from list in place, ignoring their nicks and timestamps.
 func distinctFrozen(list []Frozen) []Frozen {
 	seen := map[Frozen]bool{}
-	return slices.DeleteFunc(list, func(f Frozen) bool {
-		key := Frozen{Namespec: f.Namespec, Node: f.Node, Ran: f.Ran}
+	return slices.DeleteFunc(list, func(r Frozen) bool {
+		key := Frozen{Namespec: r.Namespec, Node: r.Node, Ran: r.Ran}
 		again := seen[key]
 		seen[key] = true
 		return again
@@ -76,63 +98,50 @@ func distinctFrozen(list []Frozen) []Frozen {
 // isStillFrozen reports whether a Frozen record still applies. A record ends when its node returns, leaves or
 // is revoked, or when a user starts the process. If the process was down when the node was lost, any start ends
 // the record, because the other sides of the partition have frozen the process too.
-func (c *Core) isStillFrozen(f Frozen) bool {
+func (f *freezer) isStillFrozen(r Frozen) bool {
 	isConnected := func(n *node) bool { return n.state == InstanceChecked || n.state == InstanceRunning }
-	if n := c.byID[f.Node]; n != nil && (n == c.self || isConnected(n) || n.isRevoked || c.hasLeft(n)) {
+	if n := f.byID[r.Node]; n != nil && (n == f.self || isConnected(n) || n.isRevoked || f.hasLeft(n)) {
 		return false
 	}
-	p := c.find(f.Namespec)
+	p := f.core.find(r.Namespec)
 	return p != nil && p.rules.Partition == rules.Freeze &&
 		!slices.ContainsFunc(p.upNodes(), func(n *node) bool {
-			return isConnected(n) && (!f.Ran || !p.infos[n].ByCluster)
+			return isConnected(n) && (!r.Ran || !p.infos[n].ByCluster)
 		})
 }
 
-// reviewFrozen merges the Frozen records of all nodes and drops those that have ended. The local node obeys a
+// review merges the Frozen records of all nodes and drops those that have ended. The local node obeys a
 // record about an unknown node but does not republish it, because the record would otherwise outlive the
 // removal of that node.
-func (c *Core) reviewFrozen() {
-	c.reviewRestoredFrozen()
-	all := slices.DeleteFunc(slices.Clone(c.self.modes.Frozen), c.namesUnknownNode)
-	all = append(all, matching(c.restoredFrozen, c.namesUnknownNode)...)
-	for _, n := range c.nodes {
-		if n != c.self {
+func (f *freezer) review() {
+	f.reviewRestored()
+	all := slices.DeleteFunc(slices.Clone(f.self.modes.Frozen), f.namesUnknownNode)
+	all = append(all, matching(f.restored, f.namesUnknownNode)...)
+	for _, n := range f.nodes {
+		if n != f.self {
 			all = append(all, n.modes.Frozen...)
 		}
 	}
-	if len(all)+len(c.frozen) == 0 {
+	if len(all)+len(f.active) == 0 {
 		return
 	}
-	all = slices.DeleteFunc(distinctFrozen(all), func(f Frozen) bool { return !c.isStillFrozen(f) })
-	if !slices.Equal(all, c.frozen) {
-		for _, f := range slices.Concat(all, c.frozen) {
-			if p := c.find(f.Namespec); p != nil {
+	all = slices.DeleteFunc(distinctFrozen(all), func(r Frozen) bool { return !f.isStillFrozen(r) })
+	if !slices.Equal(all, f.active) {
+		for _, r := range slices.Concat(all, f.active) {
+			if p := f.core.find(r.Namespec); p != nil {
 				p.frozen = nil
-				c.touchProcess(p)
+				f.core.touchProcess(p)
 			}
 		}
 	}
-	for _, f := range all {
-		p := c.find(f.Namespec)
-		if p.frozen == nil || f.Ran && !p.frozen.Ran {
-			p.frozen = &f
+	for _, r := range all {
+		p := f.core.find(r.Namespec)
+		if p.frozen == nil || r.Ran && !p.frozen.Ran {
+			p.frozen = &r
 		}
 	}
-	c.frozen = all
-	c.self.modes.Frozen = slices.DeleteFunc(slices.Clone(all), c.namesUnknownNode)
+	f.active = all
+	f.self.modes.Frozen = slices.DeleteFunc(slices.Clone(all), f.namesUnknownNode)
 }
 
-func (c *Core) namesUnknownNode(f Frozen) bool { return c.byID[f.Node] == nil }
-
-// postponeFrozenStart keeps the start of a frozen process pending until the lost node returns. If the process
-// is required, the rest of the start sequence is dropped, but the application is not stopped.
-func (c *Core) postponeFrozenStart(t *ticket) {
-	p := t.proc
-	if p.frozen.Ran {
-		c.log(Warn, "process %s is %s", p.ns, p.frozen.reason())
-	} else {
-		c.forceState(p, process.Fatal, p.frozen.reason())
-	}
-	c.recordPendingStart(p.ns)
-	c.haltSequenceAt(t)
-}
+func (f *freezer) namesUnknownNode(r Frozen) bool { return f.byID[r.Node] == nil }

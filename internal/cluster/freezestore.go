@@ -11,35 +11,46 @@ import (
 // that it would create if it lost all its peers. It restores them after a restart. Like any Frozen record, they
 // end when the peer is reachable again.
 
-// storeFrozen emits SaveFrozen if the records for the next run of the node have changed.
-func (c *Core) storeFrozen() {
-	if !c.hasFreezeRule && len(c.storedFrozen) == 0 {
+// load takes the records that the previous run has stored on disk.
+func (f *freezer) load(stored []Frozen) {
+	f.restored = slices.Clone(stored)
+	f.stored = stored
+}
+
+func (f *freezer) save(s *Saved) { s.RestoredFrozen = slices.Clone(f.restored) }
+
+// restore replaces the records from the disk after an upgrade in place. The next review derives the active records.
+func (f *freezer) restore(s *Saved) { f.restored = s.RestoredFrozen }
+
+// store emits SaveFrozen if the records for the next run of the node have changed.
+func (f *freezer) store() {
+	if !f.hasRule && len(f.stored) == 0 {
 		return
 	}
 	var list []Frozen
-	if c.self.availability.IsMember() {
-		list = distinctFrozen(slices.Concat(c.frozen, c.restoredFrozen, c.frozenIfPartitioned()))
+	if f.self.availability.IsMember() {
+		list = distinctFrozen(slices.Concat(f.active, f.restored, f.frozenIfPartitioned()))
 	}
-	if !slices.Equal(list, c.storedFrozen) {
-		c.storedFrozen = list
-		c.emit(SaveFrozen{Frozen: list})
+	if !slices.Equal(list, f.stored) {
+		f.stored = list
+		f.core.emit(SaveFrozen{Frozen: list})
 	}
 }
 
 // frozenIfPartitioned returns the Frozen records that the loss of all peers would create.
-func (c *Core) frozenIfPartitioned() (list []Frozen) {
-	for _, app := range c.apps {
+func (f *freezer) frozenIfPartitioned() (list []Frozen) {
+	for _, app := range f.core.applications() {
 		for _, p := range app.procs {
 			if p.rules.Partition != rules.Freeze {
 				continue
 			}
 			isUp := len(p.upNodes()) > 0
-			for _, n := range c.nodes {
-				if n == c.self || !n.state.isActive() && n.silentEpoch == "" {
+			for _, n := range f.nodes {
+				if n == f.self || !n.state.isActive() && n.silentEpoch == "" {
 					continue
 				}
-				if f, mayRun := c.frozenBy(p, n); mayRun && (f.Ran || !isUp) {
-					list = append(list, f)
+				if r, mayRun := f.frozenBy(p, n); mayRun && (r.Ran || !isUp) {
+					list = append(list, r)
 				}
 			}
 		}
@@ -47,36 +58,36 @@ func (c *Core) frozenIfPartitioned() (list []Frozen) {
 	return list
 }
 
-// reviewRestoredFrozen drops the records from the previous run that have ended. The remaining records are
+// reviewRestored drops the records from the previous run that have ended. The remaining records are
 // published once the local node reaches ELECTION. Before that they stay private, because the peers may have
 // newer information.
-func (c *Core) reviewRestoredFrozen() {
-	hasJoined := c.state().isWorking()
-	c.restoredFrozen = slices.DeleteFunc(c.restoredFrozen, func(f Frozen) bool {
+func (f *freezer) reviewRestored() {
+	hasJoined := f.state().isWorking()
+	f.restored = slices.DeleteFunc(f.restored, func(r Frozen) bool {
 		switch {
-		case !c.self.availability.IsMember(), c.namesUnknownNode(f) && !c.cfg.Discovery, c.isOutdated(f):
+		case !f.self.availability.IsMember(), f.namesUnknownNode(r) && !f.cfg.Discovery, f.isOutdated(r):
 			return true
-		case c.find(f.Namespec) == nil: // A peer that has yet to connect may still report the process.
+		case f.core.find(r.Namespec) == nil: // A peer that has yet to connect may still report the process.
 			return hasJoined
 		}
-		return !c.isStillFrozen(f)
+		return !f.isStillFrozen(r)
 	})
 	if !hasJoined {
 		return
 	}
-	if known := slices.DeleteFunc(slices.Clone(c.restoredFrozen), c.namesUnknownNode); len(known) > 0 {
-		c.self.modes.Frozen = slices.Concat(c.self.modes.Frozen, known)
-		c.restoredFrozen = matching(c.restoredFrozen, c.namesUnknownNode)
+	if known := slices.DeleteFunc(slices.Clone(f.restored), f.namesUnknownNode); len(known) > 0 {
+		f.self.modes.Frozen = slices.Concat(f.self.modes.Frozen, known)
+		f.restored = matching(f.restored, f.namesUnknownNode)
 	}
 }
 
 // isOutdated reports whether a peer with a Master also sees the record's node as down, but has not frozen the
 // process. In that case the node shut down cleanly, or a user has started the process.
-func (c *Core) isOutdated(f Frozen) bool {
-	isSame := func(other Frozen) bool { return other.Namespec == f.Namespec && other.Node == f.Node }
-	return slices.ContainsFunc(c.nodes, func(n *node) bool {
-		state, isKnown := n.modes.Instances[f.Node]
-		return n != c.self && n.modes.State.isWorking() && n.modes.Master != "" && isKnown && !state.isActive() &&
+func (f *freezer) isOutdated(r Frozen) bool {
+	isSame := func(other Frozen) bool { return other.Namespec == r.Namespec && other.Node == r.Node }
+	return slices.ContainsFunc(f.nodes, func(n *node) bool {
+		state, isKnown := n.modes.Instances[r.Node]
+		return n != f.self && n.modes.State.isWorking() && n.modes.Master != "" && isKnown && !state.isActive() &&
 			!slices.ContainsFunc(n.modes.Frozen, isSame)
 	})
 }

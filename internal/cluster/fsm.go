@@ -17,7 +17,7 @@ const conciliationPause = 5 * time.Second
 // runStateMachine runs jobs and performs state transitions until the cluster state stops changing.
 func (c *Core) runStateMachine() {
 	for range maxTransitions {
-		c.reviewFrozen()
+		c.freezer.review()
 		c.repeatMissedStops()
 		c.runJobs()
 		before := c.state()
@@ -50,7 +50,7 @@ func (c *Core) enterState(to State) {
 		c.start = c.now
 	case Synchronization:
 		c.abortJobs()
-		c.setMaster("")
+		c.election.setMaster("")
 	case Election:
 		if !c.keepsJobsInElection() {
 			c.abortJobs()
@@ -58,7 +58,7 @@ func (c *Core) enterState(to State) {
 		c.reopenSequences()
 	case Distribution:
 		if c.isMaster() {
-			c.startNewTerm()
+			c.election.startNewTerm()
 			c.settings.reviewLineage()
 			c.takeOverLost()
 			c.mergeDone()
@@ -97,7 +97,7 @@ func (c *Core) nextState() State {
 	if state <= Election {
 		c.admitCheckedNodes()
 	}
-	c.updateVoters()
+	c.election.updateVoters()
 	if c.self.state != InstanceRunning {
 		if state.isClosing() {
 			return Final
@@ -167,8 +167,8 @@ func (c *Core) updateDegraded(options ...syncStatus) {
 func (c *Core) nextSynchronization() State {
 	_, failed := c.applyFailureStrategy(nil)
 	var stable []*node
-	if c.isStable() {
-		stable = c.electors()
+	if c.election.isStable() {
+		stable = c.election.electors()
 	}
 	uptime := c.now.Sub(c.start)
 	strict := c.checkSyncOption(rules.SyncStrict, stable)
@@ -185,7 +185,7 @@ func (c *Core) nextSynchronization() State {
 		// Wait for a stable topology. Otherwise the old Master of a peer that has not noticed a node loss yet
 		// would end the RESYNC that this loss caused.
 		if stable != nil {
-			c.acceptMaster()
+			c.election.acceptMaster()
 		}
 		user = c.masterNode() != nil && c.masterNode().state == InstanceRunning
 	}
@@ -205,7 +205,7 @@ func (c *Core) nextSynchronization() State {
 // only a part of the cluster.
 func (c *Core) hasEstablishedCluster() bool {
 	hasWaitedOneTick := c.now.Sub(c.start) >= tickPeriod
-	return c.isStable() && slices.ContainsFunc(c.runningNodes(), func(n *node) bool {
+	return c.election.isStable() && slices.ContainsFunc(c.runningNodes(), func(n *node) bool {
 		m := c.byID[n.modes.Master]
 		return n != c.self && m != nil && (m != c.self || hasWaitedOneTick) && m.state == InstanceRunning &&
 			n.modes.State.isWorking()
@@ -240,27 +240,27 @@ func (c *Core) applyFailureStrategy(gone []*node) (State, bool) {
 		return Synchronization, true
 	case rules.FailureShutdown:
 		// If there is an agreed Master, it runs the stop sequence and the other nodes follow its state.
-		return ShuttingDown, c.isMaster() || !c.isMasterAgreed()
+		return ShuttingDown, c.isMaster() || !c.election.isMasterAgreed()
 	}
 	return 0, false
 }
 
 // nextElection stays in ELECTION until the electors agree on the topology and have declared the same Master.
 func (c *Core) nextElection() State {
-	if !c.isStable() || !c.isMasterAgreed() && c.mustDeferElection() {
+	if !c.election.isStable() || !c.election.isMasterAgreed() && c.election.mustDefer() {
 		return Election
 	}
-	if !c.isMasterAgreed() {
-		c.selectMaster()
+	if !c.election.isMasterAgreed() {
+		c.election.selectMaster()
 	}
-	if !c.isMasterAgreed() {
+	if !c.election.isMasterAgreed() {
 		return Election
 	}
 	if c.isMaster() {
 		return Distribution
 	}
 	if s := c.masterState(); s > Election && s.isWorking() || c.followsClosing(s) {
-		c.adoptTerm()
+		c.election.adoptTerm()
 		return s
 	}
 	return Election
@@ -269,7 +269,7 @@ func (c *Core) nextElection() State {
 // nextWorking handles the states DISTRIBUTION, OPERATION and CONCILIATION. The Master decides on the next
 // state, and the other nodes follow.
 func (c *Core) nextWorking(gone []*node) State {
-	if c.isMasterAgreed() || c.keepsJobsInElection() {
+	if c.election.isMasterAgreed() || c.keepsJobsInElection() {
 		c.loseJobs(gone)
 	}
 	if c.hasJoiningNodes() && c.mayAdmitNodes() {
@@ -280,7 +280,7 @@ func (c *Core) nextWorking(gone []*node) State {
 		c.log(Info, "new nodes have joined, so a Master is elected again")
 		return Election
 	}
-	if !c.isMasterAgreed() {
+	if !c.election.isMasterAgreed() {
 		return Election
 	}
 	if !c.isMaster() {
@@ -290,7 +290,7 @@ func (c *Core) nextWorking(gone []*node) State {
 	// would raise their terms against each other forever.
 	isFollowerAhead := func(n *node) bool { return n.modes.Master == c.cfg.Self && n.modes.Term > c.self.modes.Term }
 	if slices.ContainsFunc(c.runningNodes(), isFollowerAhead) {
-		c.startNewTerm() // A follower with a higher term would reject every order.
+		c.election.startNewTerm() // A follower with a higher term would reject every order.
 	}
 	c.repairLosses()
 	switch state := c.state(); {
@@ -341,7 +341,7 @@ func (c *Core) effectiveState() State {
 }
 
 func (c *Core) followMaster() State {
-	c.adoptTerm()
+	c.election.adoptTerm()
 	c.dropHandledLosses()
 	c.stopUnseenDuplicates()
 	s := c.masterState()
@@ -373,7 +373,7 @@ func (c *Core) isClusterBusy() bool {
 // nextClosing handles the states RESTARTING and SHUTTING_DOWN. Their only successor is FINAL, which also
 // follows if the Master is lost.
 func (c *Core) nextClosing(gone []*node) State {
-	if !c.isMasterAgreed() {
+	if !c.election.isMasterAgreed() {
 		return Final
 	}
 	c.loseJobs(gone)

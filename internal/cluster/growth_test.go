@@ -12,14 +12,14 @@ func TestOnlyChangedTopologiesAreCompared(t *testing.T) {
 	n2 := c.byID["n2"]
 	check := func(wantAgreed bool, wantCompared ...string) {
 		t.Helper()
-		if got := identifiers(c.nodesToCompare()); !slices.Equal(got, wantCompared) {
+		if got := identifiers(c.election.nodesToCompare()); !slices.Equal(got, wantCompared) {
 			t.Errorf("the nodes to compare are %v, want %v", got, wantCompared)
 		}
-		if got := c.isTopologyAgreed(); got != wantAgreed {
+		if got := c.election.isTopologyAgreed(); got != wantAgreed {
 			t.Errorf("isTopologyAgreed() = %v, want %v", got, wantAgreed)
 		}
 	}
-	c.compareTopologies()
+	c.election.compareTopologies()
 	n2.setSeenState(SeenInstance{Identifier: "n4", State: InstanceStopped})
 	check(true)
 

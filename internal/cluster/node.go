@@ -64,7 +64,7 @@ type node struct {
 	// ownsInstances is true if no View or event shares the map modes.Instances, so that it may be modified in
 	// place.
 	ownsInstances bool
-	// topologyVersion points to Core.topologyVersion.
+	// topologyVersion points to nodeTable.topologyVersion.
 	topologyVersion *uint64
 	// seenRunning and seenUnstable count the entries of modes.Instances that are RUNNING or in a transitional
 	// state.
@@ -275,7 +275,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	n.state = s
 	n.problem = ""
 	c.running = nil
-	c.noteTopologyChange()
+	c.election.noteTopologyChange()
 	c.self.setModes(c.self.modes.with(n.id.Identifier, s))
 	c.postponeObservations()
 	isDisconnected := s == InstanceStopped || s == InstanceIsolated
@@ -305,7 +305,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 		n.shutdown = nil
 	}
 	if s != InstanceRunning && c.self.modes.Master == n.id.Identifier {
-		c.setMaster("")
+		c.election.setMaster("")
 	}
 	if !s.isActive() {
 		c.releaseNick(n)
@@ -431,7 +431,7 @@ func (c *Core) retireFailedNodes() []*node {
 		n.hasIsolatedUs = n.modes.Instances[c.cfg.Self] == InstanceIsolated
 		absence := c.deriveDownReason(n, fence)
 		if absence.IsUnplanned() {
-			c.freezeProcessesOf(n)
+			c.freezer.freezeProcessesOf(n)
 		}
 		c.loseProcesses(n)
 		c.setInstance(n, state)
@@ -450,31 +450,4 @@ func (c *Core) retireFailedNodes() []*node {
 	}
 	c.forgetFormerMembers()
 	return gone
-}
-
-// resolve returns the nodes that the given identifiers, nicks and stereotypes name, in the same order. Unknown
-// names are skipped.
-func (c *Core) resolve(names []string) []*node {
-	var nodes []*node
-	add := func(n *node) {
-		if !slices.Contains(nodes, n) {
-			nodes = append(nodes, n)
-		}
-	}
-	for _, name := range names {
-		if n := c.byID[name]; n != nil {
-			add(n)
-			continue
-		}
-		if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.id.Nick == name }); i >= 0 {
-			add(c.nodes[i])
-			continue
-		}
-		for _, n := range c.nodes {
-			if slices.Contains(n.id.Stereotypes, name) {
-				add(n)
-			}
-		}
-	}
-	return nodes
 }

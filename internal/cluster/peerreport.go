@@ -223,7 +223,7 @@ func (c *Core) setModes(n *node, m Modes) { c.handleModesChange(n, n.setModes(m)
 // local node.
 func (c *Core) handleModesChange(n *node, topologyChanged bool) {
 	if topologyChanged {
-		c.noteTopologyChange()
+		c.election.noteTopologyChange()
 	}
 	c.mergeLeft(n.modes)
 	c.dropExpectedRestarts(n)

@@ -205,14 +205,6 @@ func (c *Core) requestedStarts() map[*node]int {
 	return counts
 }
 
-// allowedNodes returns the nodes that an identifiers rule names, in the rule's order, or all nodes for "*".
-func (c *Core) allowedNodes(ids rules.Identifiers) []*node {
-	if ids.All {
-		return c.nodes
-	}
-	return c.resolve(ids.Names)
-}
-
 // applicationNodes returns the nodes that the rules allow for an application that stays on one node or host.
 // With # in the rule, the application x_N gets the Nth node, wrapping around at the end of the list.
 func (c *Core) applicationNodes(app *application) []*node {

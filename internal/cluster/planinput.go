@@ -64,7 +64,7 @@ func (c *Core) decide() []plan.Verdict {
 func (c *Core) describeLocalWork() localWork {
 	work := localWork{
 		awaitStrategy: c.listAwaitingStrategy(),
-		isSettled:     c.isPrediction || c.isStable(),
+		isSettled:     c.isPrediction || c.election.isStable(),
 		voters:        c.leaseVoters,
 	}
 	for _, j := range c.stopper.jobs {

@@ -149,7 +149,7 @@ func (c *Core) storeProcess(n *node, info *ProcessInfo) *proc {
 	if p == nil {
 		p = &proc{app: app, ns: info.Namespec(), infos: map[*node]*ProcessInfo{}, expected: true, updatedAt: c.now}
 		p.rules = c.cfg.Rules.Program(app.name, info.Name)
-		c.hasFreezeRule = c.hasFreezeRule || p.rules.Partition == rules.Freeze
+		c.freezer.notePolicy(p.rules.Partition)
 		app.procs = insertSorted(app.procs, p, func(p *proc) string { return p.ns.Process })
 	}
 	c.updateReplicaRules(p, info)
@@ -190,7 +190,7 @@ func (c *Core) setRules(p *proc, r rules.Program) {
 		c.emit(DisableAutorestart{Namespec: p.ns})
 	}
 	p.rules = r
-	c.hasFreezeRule = c.hasFreezeRule || r.Partition == rules.Freeze
+	c.freezer.notePolicy(r.Partition)
 	c.refreshProcess(p)
 }
 

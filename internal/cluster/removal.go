@@ -62,7 +62,7 @@ func (c *Core) forgetNode(n *node) {
 	}
 	c.replicas.forgetNode(n)
 	c.nodes = without(c.nodes, n)
-	c.voters = without(c.voters, n)
+	c.election.forgetNode(n)
 	delete(c.byID, n.id.Identifier)
 	c.setLeft(n, false)
 	c.forgetDeafness(n)

@@ -426,7 +426,7 @@ func (s *replicaScheduler) explainEnd(h *replicaCopy, willRetry bool) string {
 	if !h.info.isGivenUp() {
 		return "it has exited on " + h.node.id.Nick + ": " + cmp.Or(h.info.How, h.info.failureReason())
 	}
-	nicks := mapSlice(s.core.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
+	nicks := mapSlice(s.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
 	text := "it has failed on " + strings.Join(nicks, ", ")
 	if reason := h.info.Replica.UnhealthyStop; reason != "" {
 		return text + ": alive_action=stop has stopped it, because " + reason

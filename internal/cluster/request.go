@@ -205,7 +205,7 @@ func (c *Core) endSync(master string) error {
 		return fault(NotApplicable, "USER expected in synchro_options")
 	}
 	if master == "" {
-		c.selectMaster()
+		c.election.selectMaster()
 		return nil
 	}
 	nodes := c.resolve([]string{master})
@@ -222,7 +222,7 @@ func (c *Core) endSync(master string) error {
 	case nodes[0].state != InstanceRunning:
 		return fault(NotRunning, "Supvisors instance=%s is not RUNNING (%s)", nodes[0].id.Identifier, nodes[0].state)
 	}
-	c.setMaster(nodes[0].id.Identifier)
+	c.election.setMaster(nodes[0].id.Identifier)
 	return nil
 }
 

@@ -372,7 +372,7 @@ func TestEndSync(t *testing.T) {
 		}
 	}
 	l := waiting(t)
-	l.c.setMaster("n2") // Another node has just received the same request.
+	l.c.election.setMaster("n2") // Another node has just received the same request.
 	if got := l.ask(EndSync{}); got != "BAD_SUPVISORS_STATE: Supvisors synchronization ending" {
 		t.Errorf("%s", got)
 	}

@@ -29,7 +29,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c = New(now, cfg)
 	c.nodes = nil
 	c.byID = map[string]*node{}
-	c.restoredFrozen = s.RestoredFrozen
+	c.freezer.restore(&s)
 	for _, n := range s.Nodes {
 		restored := c.addNode(n.Identity)
 		restored.state = n.State
@@ -124,9 +124,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.seq = s.Seq
 	c.sharedModes = s.Shared
 	c.suspendReason = s.SuspendReason
-	c.topologyChangedAt = at(s.TopologyChangedAt)
-	c.hasChosenVoters = s.HasChosenVoters
-	c.voters = mapSlice(s.Voters, lookup)
+	c.election.restore(&s, at)
 	c.followDeadline = at(s.FollowDeadline)
 	c.groupStops = mapValues(s.GroupStops, at)
 	c.leaseVoters = s.LeaseVoters
@@ -149,7 +147,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			obsoleteAfter:  l.Change,
 		}
 	})
-	c.reviewFrozen()
+	c.freezer.review()
 	c.running = nil
 	c.effects = nil
 	c.facts = nil
@@ -157,7 +155,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.recordedState = c.self.modes.State
 	c.replicas.restore(s.Replicas)
 	c.setMembers(cfg.Members)
-	c.prefersHubs = s.PrefersHubs || c.mustReachAll()
+	c.election.restorePreference(&s)
 	c.self.modes.Protocol = CurrentProtocol
 	c.self.modes.HasOperated = c.self.modes.HasOperated || c.state().isOperating()
 	if s.Records == nil || s.Replicas == nil || s.Shared.Protocol < CurrentProtocol {

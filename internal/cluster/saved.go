@@ -199,24 +199,20 @@ func (c *Core) Save(now time.Time) Saved {
 		return &d
 	}
 	s := Saved{
-		Now:               since(c.now),
-		Start:             since(c.start),
-		ResumedAt:         since(c.resumedAt),
-		Wall:              c.wall,
-		LastTickAt:        since(c.lastTickAt),
-		Seq:               c.seq,
-		Shared:            c.sharedModes,
-		SuspendReason:     c.suspendReason,
-		TopologyChangedAt: since(c.topologyChangedAt),
-		PrefersHubs:       c.prefersHubs,
-		HasChosenVoters:   c.hasChosenVoters,
-		Voters:            mapSlice(c.voters, identifierOf),
-		FollowDeadline:    since(c.followDeadline),
-		GroupStops:        mapValues(c.groupStops, since),
-		LeaseVoters:       c.leaseVoters,
-		Conciliated:       mapSlice(c.conciliated, namespecOf),
-		ConciliatedAt:     since(c.conciliatedAt),
-		Stopper:           c.stopper.save(since),
+		Now:            since(c.now),
+		Start:          since(c.start),
+		ResumedAt:      since(c.resumedAt),
+		Wall:           c.wall,
+		LastTickAt:     since(c.lastTickAt),
+		Seq:            c.seq,
+		Shared:         c.sharedModes,
+		SuspendReason:  c.suspendReason,
+		FollowDeadline: since(c.followDeadline),
+		GroupStops:     mapValues(c.groupStops, since),
+		LeaseVoters:    c.leaseVoters,
+		Conciliated:    mapSlice(c.conciliated, namespecOf),
+		ConciliatedAt:  since(c.conciliatedAt),
+		Stopper:        c.stopper.save(since),
 		Failures: savedFailures{
 			Stop:      mapSlice(c.failures.stop, applicationName),
 			Restart:   mapSlice(c.failures.restart, applicationName),
@@ -235,9 +231,10 @@ func (c *Core) Save(now time.Time) Saved {
 			}
 		}),
 	}
+	c.election.save(&s, since)
 	s.Starter, s.AfterStop = c.starter.save(since)
 	s.Replicas = c.replicas.save()
-	s.RestoredFrozen = slices.Clone(c.restoredFrozen)
+	c.freezer.save(&s)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.cfg.Clock.Latest(), ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{

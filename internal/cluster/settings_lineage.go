@@ -72,7 +72,7 @@ func (s State) hasActiveMaster() bool { return s == Distribution || s.isOperatin
 // the local node.
 func (s *settingsStore) bestLineage() *node {
 	best := s.self
-	for _, n := range s.core.runningNodes() {
+	for _, n := range s.runningNodes() {
 		lineage := n.settings.lineage
 		if lineage.ID == "" || lineage.ID == best.settings.lineage.ID || s.isContested(n) {
 			continue
@@ -147,7 +147,7 @@ func (s *settingsStore) recordLineageMembers() {
 	if own.ID == "" {
 		return
 	}
-	for _, n := range s.core.runningNodes() {
+	for _, n := range s.runningNodes() {
 		if n != s.self && s.sharesLineage(n) && (!own.Has(n.id.Identifier) || !own.Has(s.cfg.Self)) {
 			*own = own.With(s.cfg.Self).With(n.id.Identifier)
 			own.IsStandalone = false

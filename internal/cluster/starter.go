@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/plan"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // This file carries out the verdicts of plan.Decide for the tickets of the local node. It has the only code that orders
@@ -254,4 +255,17 @@ func (c *Core) finishStartJobs() (hasPlannedStop bool) {
 		}
 	}
 	return hasPlannedStop
+}
+
+// postponeFrozenStart keeps the start of a frozen process pending until the lost node returns. If the process
+// is required, the rest of the start sequence is dropped, but the application is not stopped.
+func (c *Core) postponeFrozenStart(t *ticket) {
+	p := t.proc
+	if p.frozen.Ran {
+		c.log(Warn, "process %s is %s", p.ns, p.frozen.reason())
+	} else {
+		c.forceState(p, process.Fatal, p.frozen.reason())
+	}
+	c.recordPendingStart(p.ns)
+	c.haltSequenceAt(t)
 }

@@ -7,21 +7,9 @@ import (
 	"time"
 )
 
-const (
-	// disagreementTimeout is how long the nodes may disagree about the topology, without any change, before a
-	// fully connected subset elects a Master on its own.
-	disagreementTimeout = 10 * time.Second
-	// knownFailureTimeout shortens the wait for a peer's Report once fetching it has failed with a known error.
-	knownFailureTimeout = 3 * time.Second
-	// minTicks is the minimum for Config.InactivityTicks. It equals Supvisors' default.
-	minTicks = 2
-)
-
-// graceTicks returns by how many ticks a large cluster extends its timeouts. Dropping a slow node causes work
-// on all nodes, which can make further nodes time out.
-func (c *Core) graceTicks() int { return len(c.nodes) / nodesPerGraceTick }
-
-func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * tickPeriod }
+// disagreementTimeout is how long the nodes may disagree about the topology, without any change, before a
+// fully connected subset elects a Master on its own.
+const disagreementTimeout = 10 * time.Second
 
 // Normally all RUNNING nodes vote in an election. The nodes may disagree for a long time about which of them
 // are running, for example after a broken link, an expired certificate or with different supvisors_list values.
@@ -35,14 +23,14 @@ func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * ti
 // hub stays the Master when the link works again.
 
 // electors returns the nodes that must agree on a Master.
-func (c *Core) electors() []*node {
-	if i := slices.IndexFunc(c.voters, func(n *node) bool { return n.state == InstanceRunning }); i < 0 {
-		return c.runningNodes()
+func (e *election) electors() []*node {
+	if i := slices.IndexFunc(e.voters, func(n *node) bool { return n.state == InstanceRunning }); i < 0 {
+		return e.runningNodes()
 	}
-	return slices.DeleteFunc(slices.Clone(c.voters), func(n *node) bool { return n.state != InstanceRunning })
+	return slices.DeleteFunc(slices.Clone(e.voters), func(n *node) bool { return n.state != InstanceRunning })
 }
 
-// agreementCache caches the result of compareTopologies for one value of Core.topologyVersion.
+// agreementCache caches the result of compareTopologies for one value of nodeTable.topologyVersion.
 type agreementCache struct {
 	topologyVersion uint64
 	isAgreed        bool
@@ -52,25 +40,25 @@ type agreementCache struct {
 
 // isTopologyAgreed reports whether all running nodes see each other as RUNNING, and all other nodes in a stable
 // state. It is called after every event, so the result is cached.
-func (c *Core) isTopologyAgreed() bool {
-	if c.agreement.topologyVersion != c.topologyVersion {
-		c.agreement.topologyVersion = c.topologyVersion
-		c.agreement.isAgreed = c.compareTopologies()
+func (e *election) isTopologyAgreed() bool {
+	if e.agreement.topologyVersion != e.topologyVersion {
+		e.agreement.topologyVersion = e.topologyVersion
+		e.agreement.isAgreed = e.compareTopologies()
 	}
-	return c.agreement.isAgreed
+	return e.agreement.isAgreed
 }
 
-func (c *Core) compareTopologies() bool {
-	running := c.runningNodes()
+func (e *election) compareTopologies() bool {
+	running := e.runningNodes()
 	// Check the counters first. The full comparison below is too slow to run while many nodes are connecting.
 	for _, n := range running {
 		if n.seenUnstable > 0 || n.seenRunning != len(running) {
 			return false
 		}
 	}
-	for _, n := range c.nodesToCompare() {
+	for _, n := range e.nodesToCompare() {
 		for id, s := range n.modes.Instances {
-			if m := c.byID[id]; s == InstanceRunning && (m == nil || m.state != InstanceRunning) {
+			if m := e.byID[id]; s == InstanceRunning && (m == nil || m.state != InstanceRunning) {
 				return false
 			}
 		}
@@ -81,10 +69,10 @@ func (c *Core) compareTopologies() bool {
 
 // nodesToCompare returns the running nodes for which no earlier comparison still holds. Every peer reports a new
 // member, and comparing all nodes each time would cost the cube of their number.
-func (c *Core) nodesToCompare() []*node {
-	running := c.runningNodes()
-	if !slices.Equal(running, c.agreement.running) {
-		c.agreement.running = running
+func (e *election) nodesToCompare() []*node {
+	running := e.runningNodes()
+	if !slices.Equal(running, e.agreement.running) {
+		e.agreement.running = running
 		for _, n := range running {
 			n.seesOnlyRunning = false
 		}
@@ -94,71 +82,71 @@ func (c *Core) nodesToCompare() []*node {
 
 // isStable reports whether an election can proceed: the nodes agree on the topology, or all voters have
 // published the same list of voters.
-func (c *Core) isStable() bool {
-	return c.isTopologyAgreed() || c.hasChosenVoters && len(c.voters) > 0 &&
-		!slices.ContainsFunc(c.voters, func(n *node) bool {
-			return !slices.Equal(n.modes.Voters, c.voters[0].modes.Voters)
+func (e *election) isStable() bool {
+	return e.isTopologyAgreed() || e.hasChosenVoters && len(e.voters) > 0 &&
+		!slices.ContainsFunc(e.voters, func(n *node) bool {
+			return !slices.Equal(n.modes.Voters, e.voters[0].modes.Voters)
 		})
 }
 
 // noteTopologyChange records that some node's view of the other nodes has changed, which invalidates the chosen
 // voters.
-func (c *Core) noteTopologyChange() {
-	c.topologyVersion++
-	c.topologyChangedAt = c.now
-	c.hasChosenVoters = false
-	c.self.modes.Voters = nil
+func (e *election) noteTopologyChange() {
+	e.topologyVersion++
+	e.topologyChangedAt = e.core.currentTime()
+	e.hasChosenVoters = false
+	e.self.modes.Voters = nil
 }
 
 // updateVoters determines which nodes vote. It chooses a subset only after the nodes have disagreed for
 // disagreementTimeout.
-func (c *Core) updateVoters() {
-	if c.isTopologyAgreed() {
-		c.self.modes.Voters = nil
-		c.setVoters(nil, nil)
+func (e *election) updateVoters() {
+	if e.isTopologyAgreed() {
+		e.self.modes.Voters = nil
+		e.setVoters(nil, nil)
 		return
 	}
-	if c.now.Sub(c.topologyChangedAt) >= disagreementTimeout+c.grace() {
+	if e.core.currentTime().Sub(e.topologyChangedAt) >= disagreementTimeout+e.grace() {
 		// The Master that does not hear all nodes is replaced, but the preference lasts until the topology changes.
-		keepsPreference := c.hasChosenVoters && c.prefersHubs
-		prefersHubs := c.mustReachAll() || keepsPreference || c.isMasterPartlyDeaf()
-		if !c.hasChosenVoters || prefersHubs != c.prefersHubs {
-			c.hasChosenVoters = true
-			c.prefersHubs = prefersHubs
-			c.self.modes.Voters = identifiers(c.chooseVoters())
+		keepsPreference := e.hasChosenVoters && e.prefersHubs
+		prefersHubs := e.mustReachAll() || keepsPreference || e.isMasterPartlyDeaf()
+		if !e.hasChosenVoters || prefersHubs != e.prefersHubs {
+			e.hasChosenVoters = true
+			e.prefersHubs = prefersHubs
+			e.self.modes.Voters = identifiers(e.chooseVoters())
 		}
 	}
-	if !c.hasChosenVoters {
+	if !e.hasChosenVoters {
 		return
 	}
-	list := c.adoptVoters()
+	list := e.adoptVoters()
 	listed := make(map[*node]bool, len(list))
 	for _, id := range list {
-		listed[c.byID[id]] = true
+		listed[e.byID[id]] = true
 	}
 	voters := []*node{}
-	for _, n := range c.runningNodes() {
+	for _, n := range e.runningNodes() {
 		if listed[n] {
 			voters = append(voters, n)
 		}
 	}
-	c.setVoters(voters, list)
+	e.setVoters(voters, list)
 }
 
 // adoptVoters returns the identifiers of the voters. If one of the chosen voters excludes the local node, the node
 // adopts that voter's list and gives up its vote. Otherwise two Masters could be elected. Among several such lists,
 // that of the hubs is the shortest.
-func (c *Core) adoptVoters() []string {
+func (e *election) adoptVoters() []string {
 	var adopted []string
-	for _, id := range c.self.modes.Voters {
-		theirs := c.byID[id].modes.Voters
-		isBetter := adopted == nil || c.prefersHubs && len(theirs) < len(adopted)
-		if len(theirs) > 0 && !slices.Contains(theirs, c.cfg.Self) && isBetter {
+	for _, id := range e.self.modes.Voters {
+		theirs := e.byID[id].modes.Voters
+		isBetter := adopted == nil || e.prefersHubs && len(theirs) < len(adopted)
+		if len(theirs) > 0 && !slices.Contains(theirs, e.cfg.Self) && isBetter {
 			adopted = theirs
 		}
 	}
 	if adopted == nil {
-		return c.self.modes.Voters
+		return e.self.modes.Voters
 	}
 	return adopted
 }
@@ -166,27 +154,40 @@ func (c *Core) adoptVoters() []string {
 // mustReachAll reports whether the Master should be a hub, which is a node that reaches all others. It returns false
 // while any running node has an earlier release. Such a node would choose different voters, and the election would
 // never end.
-func (c *Core) mustReachAll() bool {
-	hasHadReplicas := c.replicas.hasPrograms() || c.self.settings.lineage.ID != ""
-	return (hasHadReplicas || len(c.cfg.Members) > 0) &&
-		!slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return !c.replicas.knowsCalls(n) })
+func (e *election) mustReachAll() bool {
+	hasHadReplicas := e.replicas.hasPrograms() || e.self.settings.lineage.ID != ""
+	return (hasHadReplicas || len(e.cfg.Members) > 0) &&
+		!slices.ContainsFunc(e.runningNodes(), func(n *node) bool { return !e.replicas.knowsCalls(n) })
+}
+
+// isMasterPartlyDeaf reports whether a running node follows a Master that does not hear that node. The result is false
+// while any running node has a release that would not replace such a Master.
+func (e *election) isMasterPartlyDeaf() bool {
+	running := e.runningNodes()
+	if slices.ContainsFunc(running, func(n *node) bool { return n.modes.Protocol < OneWayLinksProtocol }) {
+		return false
+	}
+	return slices.ContainsFunc(running, func(n *node) bool {
+		master := e.byID[n.modes.Master]
+		return master != nil && master.state == InstanceRunning && !master.modes.Hears(n.id.Identifier)
+	})
 }
 
 // chooseVoters returns the voters that the local node proposes. Only a hub sees all links, so only a hub can list all
 // hubs. Any other node proposes a group that contains a hub, and then takes over the hub's list in adoptVoters.
-func (c *Core) chooseVoters() []*node {
-	if hubs := c.findHubs(); c.prefersHubs && slices.Contains(hubs, c.self) {
+func (e *election) chooseVoters() []*node {
+	if hubs := e.findHubs(); e.prefersHubs && slices.Contains(hubs, e.self) {
 		return hubs
 	}
-	return c.connectedGroup()
+	return e.connectedGroup()
 }
 
 // findHubs returns the nodes that are connected in both directions with every node that any running node sees.
-func (c *Core) findHubs() []*node {
-	running := c.runningNodes()
+func (e *election) findHubs() []*node {
+	running := e.runningNodes()
 	for _, n := range running {
 		for id, state := range n.modes.Instances {
-			if m := c.byID[id]; state == InstanceRunning && (m == nil || m.state != InstanceRunning) {
+			if m := e.byID[id]; state == InstanceRunning && (m == nil || m.state != InstanceRunning) {
 				return nil
 			}
 		}
@@ -207,8 +208,8 @@ func identifiers(nodes []*node) (list []string) {
 
 // connectedGroup returns a set of nodes that all see each other as RUNNING. It prefers the nodes that most
 // peers can see, and then those with the highest election term.
-func (c *Core) connectedGroup() []*node {
-	running := slices.Clone(c.runningNodes())
+func (e *election) connectedGroup() []*node {
+	running := slices.Clone(e.runningNodes())
 	seenBy := map[*node]int{}
 	for _, n := range running {
 		for _, m := range running {
@@ -236,29 +237,29 @@ func (n *node) seesRunning(m *node) bool {
 
 // setVoters stores the voters, where nil means all running nodes, and records why each other node has no vote.
 // The parameter list holds the identifiers of all voters, including those that the local node cannot reach.
-func (c *Core) setVoters(voters []*node, list []string) {
-	if c.voters == nil && voters == nil {
+func (e *election) setVoters(voters []*node, list []string) {
+	if e.voters == nil && voters == nil {
 		return
 	}
-	c.voters = voters
-	for _, n := range c.runningNodes() {
+	e.voters = voters
+	for _, n := range e.runningNodes() {
 		reason := ""
 		if voters != nil && !slices.Contains(voters, n) {
-			reason = c.explainNoVote(n, list)
+			reason = e.explainNoVote(n, list)
 		}
-		c.setProblem(n, reason)
+		e.core.setProblem(n, reason)
 	}
 }
 
 // explainNoVote returns why n has no vote, naming a node with which n lacks a connection in either direction. It
 // prefers a voter.
-func (c *Core) explainNoVote(n *node, voters []string) string {
+func (e *election) explainNoVote(n *node, voters []string) string {
 	var others []*node
-	if len(c.voters) > 0 && c.prefersHubs {
-		others = matching(c.nodes, c.voters[0].seesRunning)
+	if len(e.voters) > 0 && e.prefersHubs {
+		others = matching(e.nodes, e.voters[0].seesRunning)
 	}
 	for _, id := range slices.Concat(voters, identifiers(others)) {
-		switch v := c.byID[id]; {
+		switch v := e.byID[id]; {
 		case v == nil:
 			return fmt.Sprintf("it does not know %s", id)
 		case v.state == InstanceRunning && v.modes.Instances[n.id.Identifier] == InstanceChecked:
@@ -272,114 +273,4 @@ func (c *Core) explainNoVote(n *node, voters []string) string {
 		}
 	}
 	return "other nodes are connected to more of the cluster"
-}
-
-// setProblem stores and logs why a node has no vote. An empty reason clears the problem.
-func (c *Core) setProblem(n *node, reason string) {
-	if n.problem == reason {
-		return
-	}
-	n.problem = reason
-	if reason != "" {
-		c.log(Warn, "instance %s has no vote: %s", n, reason)
-	}
-	c.touchNode(n)
-}
-
-// handlePeerUnresponsive stores why the Report of a peer cannot be fetched, and shortens a handshake in
-// progress.
-func (c *Core) handlePeerUnresponsive(ev PeerUnresponsive) {
-	n := c.byID[ev.Identifier]
-	if n == nil || n == c.self || !n.isInGossip {
-		return
-	}
-	c.forgetDeafness(n)
-	n.silenceReason = ev.Reason
-	n.rejectsUs = ev.RejectsUs
-	n.receivesUs = ev.ReceivesUs
-	if n.contact == contactUnresponsive {
-		c.setProblem(n, n.silenceReason)
-	} else if by := c.now.Add(knownFailureTimeout + c.grace()); n.state == InstanceChecking &&
-		by.Before(n.handshakeDeadline) {
-		n.handshakeDeadline = by
-	}
-}
-
-// clearSilence forgets the last connection error after data from the node has arrived.
-func (n *node) clearSilence() {
-	n.silenceReason = ""
-	n.rejectsUs = false
-	n.receivesUs = false
-}
-
-// markUnresponsive stops waiting for the Report of a node. The node stays STOPPED until a Report arrives.
-func (c *Core) markUnresponsive(n *node) {
-	c.setInstance(n, InstanceStopped)
-	n.contact = contactUnresponsive
-	c.setProblem(n, cmp.Or(n.silenceReason, "it has not sent its state"))
-	if a := (DownReason{Kind: IsUnresponsive, Reason: n.problem, WasRunning: c.processesUpOn(n)}); n.isInGossip {
-		c.setDownReason(n, a)
-	} else {
-		c.recordDeparture(n, a)
-	}
-	c.emit(Resync{Identifier: n.id.Identifier})
-}
-
-// expireSilentPeers marks RUNNING peers as unresponsive if their ticks have stopped although gossip still sees
-// them. Their processes are assumed to keep running, and are not started elsewhere until gossip loses the peer.
-func (c *Core) expireSilentPeers() {
-	for _, n := range c.nodes {
-		limit := max(c.cfg.InactivityTicks, minTicks) + c.graceTicks()
-		if n.silenceReason == "" {
-			limit++ // Without a known error, the peer may just be slow.
-		}
-		if n != c.self && n.state == InstanceRunning && c.self.tick.Counter-n.localTick.Counter > limit {
-			c.markSilent(n)
-		}
-	}
-}
-
-// handlePeerLinkCut marks the peer as unresponsive at once, because its ticks cannot arrive. It does nothing if the
-// user has raised InactivityTicks to tolerate network faults.
-func (c *Core) handlePeerLinkCut(ev PeerLinkCut) {
-	n := c.byID[ev.Identifier]
-	if n == nil || n == c.self || n.state != InstanceRunning || c.cfg.InactivityTicks > minTicks {
-		return
-	}
-	n.silenceReason = cmp.Or(n.silenceReason, "only other nodes can connect to it")
-	c.markSilent(n)
-}
-
-// markSilent marks a RUNNING peer as unresponsive, and assumes that its processes keep running.
-func (c *Core) markSilent(n *node) {
-	run := n.epoch
-	for _, ns := range n.modes.PendingStarts {
-		c.recordPendingStart(ns)
-	}
-	c.markUnresponsive(n)
-	c.emit(CancelRequests{Identifier: n.id.Identifier})
-	n.silentEpoch = run
-	c.freezeProcessesOf(n)
-	c.loseWaitingCopies(n)
-}
-
-// mustDeferElection reports whether the local node must leave the election to unresponsive peers that gossip
-// still sees. That is the case if at least as many peers reject the local node as there are running nodes. It
-// is also the case if the local node is alone, and a peer with a smaller nick does not receive its updates
-// either.
-func (c *Core) mustDeferElection() bool {
-	rejecting, first := 0, true
-	for _, n := range c.nodes {
-		if n.contact != contactUnresponsive || !n.isInGossip || c.isDeaf(n) {
-			continue
-		}
-		if n.rejectsUs {
-			rejecting++
-		}
-		precedesPeer := n.receivesUs || c.self.id.Nick < n.id.Nick
-		first = first && precedesPeer
-	}
-	reachable := len(c.runningNodes())
-	yieldsToPeer := reachable == 1 && !first
-	return rejecting >= reachable || yieldsToPeer
 }

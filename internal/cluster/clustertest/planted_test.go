@@ -72,7 +72,7 @@ func TestPlanted(t *testing.T) {
 			Fault:   "two Masters outbid each other's term",
 			File:    "internal/cluster/fsm.go",
 			Fix:     "isFollowerAhead) {",
-			Without: "isFollowerAhead) && false || c.latestTerm() > c.self.modes.Term {",
+			Without: "isFollowerAhead) && false || c.election.latestTerm() > c.self.modes.Term {",
 			Test:    "TestSimulationNeeds", Violation: "is in term",
 		},
 		{
@@ -82,7 +82,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a node that was restarted does not learn which processes are frozen",
-			File:  "internal/cluster/freeze.go", Fix: "if n != c.self {", Without: "if false {",
+			File:  "internal/cluster/freeze.go", Fix: "if n != f.self {", Without: "if false {",
 			Test: "TestSimulationFreeze", Violation: "starts the frozen",
 		},
 		{
