@@ -52,7 +52,7 @@ func (c *Core) isBatchable(ev Event) bool {
 		return c.isOneOfManyReplicas(ev.Namespec)
 	case OrderReceived:
 		if ev.Order.Action.ConcernsReplica() {
-			return c.exceedsBatchThreshold(c.replicas.copies)
+			return c.exceedsBatchThreshold(c.replicas.copyCount())
 		}
 		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.isLarge(ev.Order.Namespec.Group)
 	case PeerJoined:
@@ -105,7 +105,7 @@ func (r *ReplicaReport) isRoutine() bool {
 func (c *Core) isProgress(info *ProcessInfo) bool {
 	switch info.State {
 	case process.Starting, process.Running, process.Stopping, process.Stopped:
-		return c.isLarge(info.Group) || info.IsReplica && c.exceedsBatchThreshold(c.replicas.copies)
+		return c.isLarge(info.Group) || info.IsReplica && c.exceedsBatchThreshold(c.replicas.copyCount())
 	}
 	return false
 }

@@ -80,15 +80,7 @@ func (c *Core) initComponents() {
 	c.election = election{nodeTable: &c.nodeTable, cfg: &c.cfg, core: c, replicas: &c.replicas}
 	c.freezer = freezer{nodeTable: &c.nodeTable, cfg: &c.cfg, core: c}
 	c.settings = settingsStore{nodeTable: &c.nodeTable, cfg: &c.cfg, core: c, replicas: &c.replicas}
-	c.replicas = replicaScheduler{
-		nodeTable: &c.nodeTable,
-		cfg:       &c.cfg,
-		core:      c,
-		settings:  &c.settings,
-		claims:    claimTable{peers: map[*node]BudgetReport{}, ownCalls: map[*node]*ownCall{}},
-		unstarted: map[*node]int{},
-		arriving:  map[process.Namespec]ReplicaHistory{},
-	}
+	c.replicas = newReplicaScheduler(&c.nodeTable, &c.cfg, c, &c.settings)
 }
 
 func (c *Core) currentTime() time.Time { return c.now }

@@ -59,5 +59,5 @@
 // the difference (replica_schedule.go). Three rules keep a program serving meanwhile: the budget limits how many
 // replicas may be down (replica_budget.go), an extra replica serves during a replacement (replica_spare*.go), and a new
 // process must pass its checks before the next one stops (replica_gate.go). settings*.go replicate and store the
-// counts, stops and secrets.
+// counts, stops and secrets. Only the files replica_*.go use the types program, layout, replica and replicaCopy.
 package cluster

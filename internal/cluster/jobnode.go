@@ -130,24 +130,3 @@ func (v *View) steadyLoads() map[string]int {
 func (i *ProcessInfo) IsRunOfApp() bool {
 	return i != nil && i.Replica.Version != 0 && i.runsOnSchedule() && i.State.IsRunning() && i.PID != 0
 }
-
-// awaitsEarlierRun reports whether the schedule of a job cannot begin yet, because the job still runs under the name
-// that it had before a change between replicas=1 and replicas=all. No lease would keep the two runs apart.
-func (l *layout) awaitsEarlierRun(r *replica) bool {
-	return l.options.IsJob && slices.ContainsFunc(l.surplus, func(h *replicaCopy) bool {
-		return h.name != r.name && h.info.IsRunOfApp()
-	})
-}
-
-// isJobPaused reports whether the program is a job of an app that begins no runs on a node, because the node is
-// outdated. Such a node reports no next run, which also keeps NodeOfJob from choosing it.
-func (l *layout) isJobPaused(n *node) bool {
-	offer := l.offers[n]
-	return offer != nil && offer.IsJob && offer.Version != 0 && offer.IsOutdated
-}
-
-// isJobLeftToOthers reports whether a job with one replica is paused on a node, but another node can run it.
-func (l *layout) isJobLeftToOthers(n *node) bool {
-	return l.isJobPaused(n) && !l.options.IsOnAllNodes &&
-		slices.ContainsFunc(l.replicas, func(r *replica) bool { return !l.isJobPaused(r.only) })
-}

@@ -117,17 +117,3 @@ func (p *ProgramView) IsSkippedTask() bool { return p.IsManualTask && p.Name.Pro
 
 // IsService reports whether the replicas of the program run all the time, unlike those of a job or a manual task.
 func (p *ProgramView) IsService() bool { return !p.Options.IsJob && !p.IsManualTask }
-
-// describesManualTask reports whether a replicated program has autostart=false and autorestart=false. A node with an
-// earlier release omits this fact from its offer, so the offer of any node counts, and the RunPolicy of any replica.
-func (l *layout) describesManualTask() bool {
-	isOffered := func(n *node) bool { // During a roll-out, either version counts.
-		return l.offers[n].IsManualTask && (l.offers[n].Version == l.definition.Version || l.plan != nil)
-	}
-	runsOnce := func(r *replica) bool {
-		h := r.holder()
-		return h != nil && h.info != nil && h.info.RunPolicy == RunOnce && h.info.Replica.Version == l.definition.Version
-	}
-	return l.definition.IsManualTask && !l.options.IsJob ||
-		l.options.BeginsStopped && (slices.ContainsFunc(l.nodes, isOffered) || slices.ContainsFunc(l.replicas, runsOnce))
-}

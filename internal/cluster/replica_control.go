@@ -127,6 +127,10 @@ func (s *replicaScheduler) programsNamed(name process.Namespec) []*program {
 	})
 }
 
+func (s *replicaScheduler) hasProgramsNamed(name process.Namespec) bool {
+	return len(s.programsNamed(name)) > 0
+}
+
 // control is a ControlReplicas request in progress.
 type control struct {
 	ControlReplicas

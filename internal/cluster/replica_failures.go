@@ -31,6 +31,13 @@ func (a *ApplicationView) addFailureOf(p *ProgramView) {
 	a.Minor = !a.Major && (a.Minor || level != noFailure)
 }
 
+// addFailuresTo includes all replicated programs of an application in its operational status.
+func (s *replicaScheduler) addFailuresTo(a *ApplicationView) {
+	for _, p := range s.ofApplication(a.Name) {
+		a.addFailureOf(p.view)
+	}
+}
+
 // setView stores the result of a program's review, which may be nil.
 func (s *replicaScheduler) setView(p *program, view *ProgramView) {
 	if p.view.failure() != view.failure() {

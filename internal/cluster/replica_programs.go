@@ -62,6 +62,18 @@ type replicaScheduler struct {
 	lastSoakID uint64
 }
 
+func newReplicaScheduler(nodes *nodeTable, cfg *Config, core schedulerCore, settings *settingsStore) replicaScheduler {
+	return replicaScheduler{
+		nodeTable: nodes,
+		cfg:       cfg,
+		core:      core,
+		settings:  settings,
+		claims:    claimTable{peers: map[*node]BudgetReport{}, ownCalls: map[*node]*ownCall{}},
+		unstarted: map[*node]int{},
+		arriving:  map[process.Namespec]ReplicaHistory{},
+	}
+}
+
 // program is a replicated program across the whole cluster.
 type program struct {
 	name process.Namespec
@@ -202,6 +214,9 @@ func (s *replicaScheduler) touchApplications(names []string) {
 func (s *replicaScheduler) touchAll() { s.haveNodesChanged = true }
 
 func (s *replicaScheduler) hasPrograms() bool { return len(s.programs) > 0 }
+
+// copyCount returns the number of processes of replicas on all nodes.
+func (s *replicaScheduler) copyCount() int { return s.copies }
 
 func (s *replicaScheduler) hasSeenMaster() bool { return s.hasHadMaster }
 

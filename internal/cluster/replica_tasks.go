@@ -12,6 +12,20 @@ import (
 // the start. Between its runs, a task counts as stopped. A TaskRun record notes the run. A stop request cannot replace
 // that record, because the request would end a run whose node was only disconnected.
 
+// describesManualTask reports whether a replicated program has autostart=false and autorestart=false. A node with an
+// earlier release omits this fact from its offer, so the offer of any node counts, and the RunPolicy of any replica.
+func (l *layout) describesManualTask() bool {
+	isOffered := func(n *node) bool { // During a roll-out, either version counts.
+		return l.offers[n].IsManualTask && (l.offers[n].Version == l.definition.Version || l.plan != nil)
+	}
+	runsOnce := func(r *replica) bool {
+		h := r.holder()
+		return h != nil && h.info != nil && h.info.RunPolicy == RunOnce && h.info.Replica.Version == l.definition.Version
+	}
+	return l.definition.IsManualTask && !l.options.IsJob ||
+		l.options.BeginsStopped && (slices.ContainsFunc(l.nodes, isOffered) || slices.ContainsFunc(l.replicas, runsOnce))
+}
+
 // isRunningTask reports whether a copy is a run of a manual task that has not ended. The copy may be nil.
 func (l *layout) isRunningTask(h *replicaCopy) bool {
 	return l.isManualTask && h != nil && h.info.isActive()

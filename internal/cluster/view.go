@@ -191,7 +191,7 @@ func (c *Core) View() *View {
 		MembersKnown: c.cfg.knowsMembers(),
 		rollingOut:   c.rollingOut,
 		localWork:    c.describeLocalWork(),
-		data:         c.replicas.data,
+		data:         c.replicas.dataViews(),
 		rules:        c.cfg.Rules,
 		starting:     c.cfg.Starting,
 	}
@@ -259,9 +259,7 @@ func (c *Core) buildApplicationView(a *application, index *nodeIndex) *Applicati
 	if a.rules.Managed {
 		v.description = c.describeApplication(a)
 	}
-	for _, p := range c.replicas.ofApplication(a.name) {
-		v.addFailureOf(p.view)
-	}
+	c.replicas.addFailuresTo(v)
 	switch ids := a.rules.Identifiers; {
 	case ids.Hash:
 		v.Identifiers = []string{}

@@ -8,29 +8,6 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// testStartWithReplicas predicts the start of the replicas that a name selects. It calls testOthers if the name may
-// select other processes. Like the start itself, it fails with AlreadyStarted only if there is nothing to do.
-func (c *Core) testStartWithReplicas(
-	name process.Namespec, skipsTasks bool, testOthers func() ([]Prediction, error),
-) ([]Prediction, error) {
-	if len(c.replicas.programsNamed(name)) == 0 {
-		return testOthers()
-	}
-	list, isAnyUp := c.replicas.predictStarts(name, skipsTasks)
-	if c.selectsUnreplicated(name) {
-		others, err := testOthers()
-		if err != nil && (len(list) == 0 || !hasReason(err, AlreadyStarted)) {
-			return nil, err
-		}
-		list = append(list, others...)
-	}
-	if len(list) == 0 && isAnyUp {
-		return nil, fault(AlreadyStarted, "%s", name)
-	}
-	slices.SortFunc(list, func(a, b Prediction) int { return compareNames(a.Namespec, b.Namespec) })
-	return list, nil
-}
-
 // predictStarts returns where the selected replicas that are down would start, and whether any is up already. The
 // start of a whole application runs no job, and with skipsTasks no manual task either.
 func (s *replicaScheduler) predictStarts(name process.Namespec, skipsTasks bool) (list []Prediction, isAnyUp bool) {

@@ -63,6 +63,11 @@ func (s *replicaScheduler) repeatDataMarks() {
 	}
 }
 
+func (s *replicaScheduler) isSticky(app string) bool { return s.data[app].placement.IsSticky() }
+
+// dataViews returns what the local node knows about the data of each app. The caller must not modify the map.
+func (s *replicaScheduler) dataViews() map[string]appData { return s.data }
+
 // reviewData recomputes the placements of the apps in staleData. If a placement has changed, reviewData marks the app's
 // programs for reconciliation.
 func (s *replicaScheduler) reviewData() {
