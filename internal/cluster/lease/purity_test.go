@@ -1,0 +1,24 @@
+package lease
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/puritytest"
+)
+
+// TestPurity checks that the Core depends only on its events.
+func TestPurity(t *testing.T) {
+	puritytest.Check(t, puritytest.Exceptions{
+		"internal/process": nil, // This package has its own purity test.
+		// A RawNode has no goroutine, and its caller ticks it. The library does draw random election timeouts.
+		"go.etcd.io/raft/v3": {
+			"Config", "DefaultLogger", "IsEmptySnap", "Logger", "MemoryStorage", "NewMemoryStorage", "NewRawNode",
+			"None", "RawNode", "SnapshotFinish", "StateCandidate", "StateLeader",
+		},
+		"go.etcd.io/raft/v3/raftpb":        nil,
+		"google.golang.org/protobuf/proto": nil,
+		// The messages of the Raft library are discarded.
+		"io":  {"Discard"},
+		"log": {"New"},
+	})
+}
