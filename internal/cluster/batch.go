@@ -98,7 +98,7 @@ func (c *Core) isRoutineStatus(sender string, status *Modes) bool {
 // installed versions, and the acknowledgment of settings.
 func (r *ReplicaReport) isRoutine() bool {
 	return r != nil && r.Withdrawn == nil && r.Lineage == nil && r.Settings == nil && r.Budget == nil &&
-		r.Standing == nil && r.Ingress == nil && r.DataMarks == nil
+		r.AppSummary == nil && r.Ingress == nil && r.DataMarks == nil
 }
 
 // isProgress reports whether info is a normal start or stop transition in a large application.

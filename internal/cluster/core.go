@@ -356,8 +356,8 @@ func (c *Core) apply(ev Event) {
 		c.replicas.handleLocalIngress(ev.Report)
 	case LocalDataMark:
 		c.replicas.handleLocalDataMark(ev)
-	case LocalStanding:
-		c.settings.setStanding(ev.Standing)
+	case LocalAppSummary:
+		c.settings.setAppSummary(ev.AppSummary)
 	case SettingsSaved:
 		c.settings.handleSaved(ev)
 	case LocalRollouts:

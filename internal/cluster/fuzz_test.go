@@ -95,9 +95,9 @@ func (c *choices) event(l *lab) Event {
 		case 3:
 			ev.Delta.Instance = &SeenInstance{nick, modes.Instances[nick]}
 		case 4:
-			switch standing, locks := Availability(c.next(7)), []string{ns.Group}[:c.next(2)]; c.next(3) {
+			switch availability, locks := Availability(c.next(7)), []string{ns.Group}[:c.next(2)]; c.next(3) {
 			case 0:
-				ev.Delta.Availability = &standing
+				ev.Delta.Availability = &availability
 			case 1:
 				ev.Delta.Locks = &locks
 			default:

@@ -53,7 +53,7 @@ func (c *Core) decide() []plan.Verdict {
 			if p := c.byApp[app.Name].find(chosen.Process.Process); p != nil && p.ticket != nil {
 				p.ticket.isJudged = chosen.Owner == source.self.Identifier
 				if !p.ticket.isJudged && !p.ticket.isForClient() {
-					p.ticket.standing = standingDormant
+					p.ticket.stage = stageDormant
 				}
 			}
 		}

@@ -42,8 +42,8 @@ type ReplicaChange struct {
 	Predecessor process.Namespec `json:"predecessor,omitzero"`
 	// Takeovers lists the URLs that the program gets from other programs or entries.
 	Takeovers []Takeover `json:"takeovers,omitempty"`
-	// Rivals is empty unless the program is added or removed.
-	Rivals []Rival `json:"rivals,omitempty"`
+	// Incompatible is empty unless the program is added or removed.
+	Incompatible []IncompatibleProgram `json:"rivals,omitempty"`
 	// Spare is nil if the program changes without a spare. NoSpare is then a clause that says why, if it needs one.
 	Spare   *Spare `json:"spare,omitempty"`
 	NoSpare string `json:"no_spare,omitempty"`

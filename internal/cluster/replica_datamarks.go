@@ -127,11 +127,11 @@ func findWaivedGeneration(plans map[process.Namespec]ReplicaPlan, app string) in
 // hasForeignApp reports whether the mark of n may belong to another cluster's app of the same name, whose generations
 // cannot be compared with those of the local one.
 func (s *replicaScheduler) hasForeignApp(n *node, app string) bool {
-	if slices.Contains(standingOf(n).ForeignData, app) {
+	if slices.Contains(appSummaryOf(n).ForeignData, app) {
 		return true
 	}
-	theirs := standingOf(n).Cluster
-	return theirs != standingOf(s.self).Cluster && slices.ContainsFunc(s.nodes, func(m *node) bool {
-		return standingOf(m).Cluster != theirs && slices.Contains(standingOf(m).Apps, app)
+	theirs := appSummaryOf(n).Cluster
+	return theirs != appSummaryOf(s.self).Cluster && slices.ContainsFunc(s.nodes, func(m *node) bool {
+		return appSummaryOf(m).Cluster != theirs && slices.Contains(appSummaryOf(m).Apps, app)
 	})
 }

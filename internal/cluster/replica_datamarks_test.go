@@ -20,19 +20,20 @@ func liveOn(nick string, generation int64) sticky.Mark {
 func TestForeignMarksDoNotCount(t *testing.T) {
 	shop := []string{"shop"}
 	for name, tt := range map[string]struct {
-		own, peer identity.Standing
+		own, peer identity.AppSummary
 		want      string
 	}{
-		"same cluster":  {own: identity.Standing{Apps: shop}, peer: identity.Standing{Apps: shop}, want: "n2"},
-		"adopted app":   {peer: identity.Standing{Cluster: "b", Apps: shop}, want: "n2"},
-		"contested app": {own: identity.Standing{Apps: shop}, peer: identity.Standing{Cluster: "b", Apps: shop}, want: "n1"},
-		"displaced app": {peer: identity.Standing{Apps: shop, ForeignData: shop}, want: "n1"},
+		"same cluster": {own: identity.AppSummary{Apps: shop}, peer: identity.AppSummary{Apps: shop}, want: "n2"},
+		"adopted app":  {peer: identity.AppSummary{Cluster: "b", Apps: shop}, want: "n2"},
+		"contested app": {own: identity.AppSummary{Apps: shop}, peer: identity.AppSummary{Cluster: "b", Apps: shop},
+			want: "n1"},
+		"displaced app": {peer: identity.AppSummary{Apps: shop, ForeignData: shop}, want: "n1"},
 	} {
 		l := operation(t, "", nil)
-		l.step(LocalStanding{Standing: tt.own})
+		l.step(LocalAppSummary{AppSummary: tt.own})
 		l.step(LocalDataMark{App: "shop", Mark: liveOn("n1", 1)})
 		marks := map[string]sticky.Mark{"shop": liveOn("n2", 5)}
-		l.delta("n2", Delta{Replicas: &ReplicaReport{Standing: &tt.peer, DataMarks: marks}})
+		l.delta("n2", Delta{Replicas: &ReplicaReport{AppSummary: &tt.peer, DataMarks: marks}})
 		if got := l.c.View().DataPlacement("shop"); got.Node != tt.want {
 			t.Errorf("%s: got %+v, want the data on %s", name, got, tt.want)
 		}

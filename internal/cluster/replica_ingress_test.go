@@ -65,7 +65,7 @@ func TestMissingReportsAreRepeated(t *testing.T) {
 			saved.Nodes[l.c.self.id.Identifier] = &ReplicaReport{}
 			l.c.replicas.restore(saved)
 		},
-		"changes to an unknown standing": func(l *lab) {
+		"changes to an unknown summary": func(l *lab) {
 			receive(l, &ReplicaReport{Installed: map[string]identity.Installed{"shop": {}}})
 		},
 		"changes to unknown domains": func(l *lab) {
@@ -82,15 +82,15 @@ func TestMissingReportsAreRepeated(t *testing.T) {
 
 			peer, want := newLab(t, "", nil), shopIngress("a", 2)
 			peer.step(LocalIngress{Report: want})
-			peer.step(LocalStanding{Standing: identity.Standing{KnowsChanges: true}})
+			peer.step(LocalAppSummary{AppSummary: identity.AppSummary{KnowsChanges: true}})
 			peer.c.effects = nil
 			receive(peer, request)
 			effects := slices.Concat(slices.Clone(peer.c.effects), peer.step(Timer{}))
 			if got := findShared(effects, hasIngress); got == nil || !reflect.DeepEqual(*got.Ingress, want) {
 				t.Errorf("the peer publishes %+v, want its domains", got)
 			}
-			if findShared(effects, func(r *ReplicaReport) bool { return r.Standing != nil }) == nil {
-				t.Error("the peer does not repeat its standing")
+			if findShared(effects, func(r *ReplicaReport) bool { return r.AppSummary != nil }) == nil {
+				t.Error("the peer does not repeat its summary")
 			}
 		})
 	}

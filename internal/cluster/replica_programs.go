@@ -311,7 +311,7 @@ func (s *replicaScheduler) trackReplica(p *proc, n *node, old, info *ProcessInfo
 	}
 	if latest := cmp.Or(info, old); latest != nil && latest.IsReplica {
 		s.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
-		s.touchRivals(p.ns.Group)
+		s.touchIncompatible(p.ns.Group)
 		if !s.data[p.ns.Group].placement.Admits(n.id.Nick) {
 			s.touchApplications([]string{p.ns.Group}) // The other programs may be waiting for this process to stop.
 		}
@@ -325,7 +325,7 @@ func (p *ProcessInfo) programName() process.Namespec {
 // reconcile reviews the programs that have changed, advances the requests, and saves the settings.
 func (s *replicaScheduler) reconcile() {
 	s.settings.reviewLineage()
-	s.settings.publishStanding()
+	s.settings.publishAppSummary()
 	s.settings.fetch()
 	s.reviewPrograms()
 	for hasNews := true; hasNews; hasNews = s.claims.hasNews {
@@ -421,8 +421,8 @@ func (s *replicaScheduler) findScheduler() *node {
 		return nil
 	}
 	for _, n := range s.nodes {
-		isRival := n.state == InstanceChecked && n.modes.Master == n.id.Identifier && n.modes.State.hasActiveMaster()
-		if isRival && cmp.Or(cmp.Compare(n.modes.Term, best.modes.Term), byIdentifier(best, n)) > 0 {
+		isOtherMaster := n.state == InstanceChecked && n.modes.Master == n.id.Identifier && n.modes.State.hasActiveMaster()
+		if isOtherMaster && cmp.Or(cmp.Compare(n.modes.Term, best.modes.Term), byIdentifier(best, n)) > 0 {
 			best = n
 		}
 	}

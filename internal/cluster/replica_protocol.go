@@ -65,9 +65,9 @@ type ReplicaPlan struct {
 	ReplacesChildren bool `json:"replaces_children,omitempty"`
 	// WaivedGeneration is a generation of the app's data without which the replicas may run, or 0.
 	WaivedGeneration int64 `json:"waived_generation,omitempty"`
-	// WaitsFor lists the rivals that must stop before a replica starts, and YieldsTo those for which a replica stops.
-	WaitsFor []Rival `json:"waits_for,omitempty"`
-	YieldsTo []Rival `json:"yields_to,omitempty"`
+	// WaitsFor lists the programs that must stop before a replica starts, and YieldsTo those for which a replica stops.
+	WaitsFor []IncompatibleProgram `json:"waits_for,omitempty"`
+	YieldsTo []IncompatibleProgram `json:"yields_to,omitempty"`
 	// KeepsSurplus is true while the nodes themselves remove the copies of the program's other form.
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
 	// EnforcesLimit is true if replicas leave a node that has more than max_per_node, or has missed Version.
@@ -97,15 +97,15 @@ type ReplicaReport struct {
 	Stored   *StoredSettings   `json:"stored,omitempty"`
 	// Budget is nil in a Report only if the node runs a release without budgets.
 	Budget *BudgetReport `json:"budget,omitempty"`
-	// Standing describes the apps of the node. Earlier releases send none.
-	Standing *identity.Standing `json:"standing,omitempty"`
-	// Installed has the changed entries of Standing.Installed. A Delta has it in place of Standing.
+	// AppSummary describes the apps of the node. Earlier releases send none.
+	AppSummary *identity.AppSummary `json:"standing,omitempty"`
+	// Installed has the changed entries of AppSummary.Installed. A Delta has it in place of AppSummary.
 	Installed map[string]identity.Installed `json:"installed,omitempty"`
 	// Ingress is nil in a Report if the node has never had a domain.
 	Ingress *IngressReport `json:"ingress,omitempty"`
 	// DataMarks holds the marks of sticky apps, by app. In a Delta, the zero Mark removes one.
 	DataMarks map[string]sticky.Mark `json:"data_marks,omitempty"`
-	// WantsRepeat, in a Delta, asks all peers to publish their whole Budget, Standing, Ingress and DataMarks again.
+	// WantsRepeat, in a Delta, asks all peers to publish their whole Budget, AppSummary, Ingress and DataMarks again.
 	WantsRepeat bool `json:"wants_repeat,omitempty"`
 }
 
@@ -178,7 +178,7 @@ func (a Action) ConcernsReplica() bool { return AddReplica <= a && a <= RemoveRe
 
 // replicaReport returns the programs and the settings state of a node, without the settings themselves.
 func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
-	r := &ReplicaReport{Budget: s.budgetReport(n), Standing: n.settings.standing, Ingress: n.ingress}
+	r := &ReplicaReport{Budget: s.budgetReport(n), AppSummary: n.settings.appSummary, Ingress: n.ingress}
 	if len(n.dataMarks) > 0 {
 		r.DataMarks = n.dataMarks
 	}
@@ -252,7 +252,7 @@ func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
 		s.repeatIngressReport()
 		s.repeatDataMarks()
 	}
-	if r.Installed != nil && n.settings.standing == nil || r.Ingress.isPartial() && n.ingress == nil {
+	if r.Installed != nil && n.settings.appSummary == nil || r.Ingress.isPartial() && n.ingress == nil {
 		s.askForRepeat()
 	}
 	s.applyReplicaReport(n, r)

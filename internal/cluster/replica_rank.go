@@ -108,11 +108,11 @@ func (s *replicaScheduler) removeUnlessStandIn(l *layout, h *replicaCopy, cause 
 // n has installed. Version numbers cannot decide this after a partition: both versions may have the same one, and n may
 // not know yet that it is outdated.
 func (s *replicaScheduler) hasLosingVersion(l *layout, n *node) bool {
-	own, isKnown := standingOf(n).Installed[l.name.Group]
+	own, isKnown := appSummaryOf(n).Installed[l.name.Group]
 	latest := own
 	for _, peer := range l.nodes {
-		isComparable := s.isConnected(peer) && standingOf(peer).Cluster == standingOf(n).Cluster
-		if installed := standingOf(peer).Installed[l.name.Group]; isComparable && installed.Clock > latest.Clock {
+		isComparable := s.isConnected(peer) && appSummaryOf(peer).Cluster == appSummaryOf(n).Cluster
+		if installed := appSummaryOf(peer).Installed[l.name.Group]; isComparable && installed.Clock > latest.Clock {
 			latest = installed
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // A roll-out sees a renamed program as one removed and one added program. This file pairs the two, so that safety
 // checks, such as exclusive and max_per_node, still apply across the rename.
 
-// relatePrograms sets the takeovers, the predecessors, the rivals and the former nodes of all drafts.
+// relatePrograms sets the takeovers, the predecessors, the incompatible programs and the former nodes of all drafts.
 func relatePrograms(drafts []*changeDraft) {
 	planTakeovers(drafts)
 	for _, added := range drafts {
@@ -37,14 +37,14 @@ func (d *changeDraft) mayReplace(old *changeDraft, drafts []*changeDraft) bool {
 	return d.After.IsJob == old.Before.IsJob && d.After.HasDomain == old.Before.HasDomain
 }
 
-// keepApartFrom makes d and the program that it may replace rivals, if their options forbid a second copy.
+// keepApartFrom marks d and the program that it may replace as incompatible, if their options forbid a second copy.
 func (d *changeDraft) keepApartFrom(old *changeDraft) {
 	if d.After.BeginsStopped || old.current.IsManualTask {
 		return
 	}
 	add := func(isPerNode bool) {
-		d.Rivals = append(d.Rivals, Rival{Program: old.Program, IsPerNode: isPerNode})
-		old.Rivals = append(old.Rivals, Rival{Program: d.Program, IsPerNode: isPerNode})
+		d.Incompatible = append(d.Incompatible, IncompatibleProgram{Program: old.Program, IsPerNode: isPerNode})
+		old.Incompatible = append(old.Incompatible, IncompatibleProgram{Program: d.Program, IsPerNode: isPerNode})
 	}
 	if d.After.IsJob || d.After.IsExclusive && (old.Before.IsExclusive || d.HasPredecessor()) {
 		add(false)

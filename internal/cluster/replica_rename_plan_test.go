@@ -16,17 +16,19 @@ func TestRelatePrograms(t *testing.T) {
 		before, after    options
 		oldHost, newHost string
 		wantsPredecessor bool
-		wantRivals       string
+		wantIncompatible string
 	}{
-		{name: "plain programs may overlap", wantRivals: "[]"},
-		{name: "exclusive programs", before: exclusive, after: exclusive, wantRivals: "[{shop:old false}]"},
-		{name: "only one is exclusive", after: exclusive, wantRivals: "[]"},
-		{name: "jobs", before: job, after: job, wantRivals: "[{shop:old false}]"},
-		{name: "a job replaces no service", before: exclusive, after: job, wantRivals: "[]"},
-		{name: "a worker replaces no site", before: single, after: single, oldHost: "a", wantRivals: "[]"},
-		{name: "the same domain", oldHost: "a", newHost: "a", wantsPredecessor: true, wantRivals: "[]"},
-		{name: "a new limit", after: single, oldHost: "a", newHost: "a", wantsPredecessor: true, wantRivals: "[{shop:old true}]"},
-		{name: "a new domain", before: single, after: single, oldHost: "a", newHost: "b", wantRivals: "[{shop:old true}]"},
+		{name: "plain programs may overlap", wantIncompatible: "[]"},
+		{name: "exclusive programs", before: exclusive, after: exclusive, wantIncompatible: "[{shop:old false}]"},
+		{name: "only one is exclusive", after: exclusive, wantIncompatible: "[]"},
+		{name: "jobs", before: job, after: job, wantIncompatible: "[{shop:old false}]"},
+		{name: "a job replaces no service", before: exclusive, after: job, wantIncompatible: "[]"},
+		{name: "a worker replaces no site", before: single, after: single, oldHost: "a", wantIncompatible: "[]"},
+		{name: "the same domain", oldHost: "a", newHost: "a", wantsPredecessor: true, wantIncompatible: "[]"},
+		{name: "a new limit", after: single, oldHost: "a", newHost: "a", wantsPredecessor: true,
+			wantIncompatible: "[{shop:old true}]"},
+		{name: "a new domain", before: single, after: single, oldHost: "a", newHost: "b",
+			wantIncompatible: "[{shop:old true}]"},
 	}
 	webOf := func(host string) process.Web {
 		if host == "" {
@@ -41,8 +43,9 @@ func TestRelatePrograms(t *testing.T) {
 		added := &changeDraft{ReplicaChange: ReplicaChange{Program: process.ParseNamespec("shop:new"), After: &test.after}}
 		added.web = webOf(test.newHost)
 		relatePrograms([]*changeDraft{added, removed})
-		if added.HasPredecessor() != test.wantsPredecessor || fmt.Sprint(added.Rivals) != test.wantRivals {
-			t.Errorf("%s: got the predecessor %q and the rivals %v", test.name, added.Predecessor, added.Rivals)
+		if added.HasPredecessor() != test.wantsPredecessor || fmt.Sprint(added.Incompatible) != test.wantIncompatible {
+			t.Errorf("%s: got the predecessor %q and the incompatible programs %v",
+				test.name, added.Predecessor, added.Incompatible)
 		}
 	}
 }

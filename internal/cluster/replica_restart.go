@@ -49,9 +49,9 @@ type restartTarget struct {
 	isOld bool
 	// needsRun is true for a running manual task until the restart has asked for the next run.
 	needsRun bool
-	// delay is a clause that says why that child still runs. isSpared is true if the restart leaves it running.
-	delay    string
-	isSpared bool
+	// delay is a clause that says why that child still runs. isSkipped is true if the restart leaves it running.
+	delay     string
+	isSkipped bool
 	// failedSpare is the last state of the replica's spare, if its failure has halted the restart.
 	failedSpare *ProcessInfo
 	// unreachableSince is the time at which the restart found that the Master cannot send orders to the node of the old
@@ -157,7 +157,7 @@ func (r *replicaRestart) advance(state *requestState) {
 			continue
 		}
 		t.delay = "its application holds an update lock on " + t.view.Nick
-		t.isSpared = lock == lockOverdue
+		t.isSkipped = lock == lockOverdue
 		state.needs = max(state.needs, s.core.currentTime().Sub(r.lockWaits[n]))
 	}
 }
@@ -231,7 +231,7 @@ func (r *replicaRestart) spareUnreachable(targets []*restartTarget) (others []*r
 			continue
 		}
 		t.delay = reason
-		t.isSpared = true
+		t.isSkipped = true
 	}
 	return others
 }
@@ -239,7 +239,7 @@ func (r *replicaRestart) spareUnreachable(targets []*restartTarget) (others []*r
 func (t *restartTarget) update(before, now ReplicaView) {
 	t.view = now
 	t.isOld = isSameRun(before, now)
-	t.isSpared = false
+	t.isSkipped = false
 	if !t.isOrdered {
 		t.worth = t.replica.worth()
 	}
@@ -323,7 +323,7 @@ func (r *replicaRestart) stopInTurn(targets []*restartTarget) {
 	if r.haltReason != "" {
 		for _, t := range waiting {
 			t.delay = r.haltReason
-			t.isSpared = true
+			t.isSkipped = true
 		}
 		waiting = nil
 	}
@@ -436,12 +436,12 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 	}
 	switch t := r.targets[id]; {
 	case t == nil:
-	case t.isOld && t.isOrdered && !t.isSpared:
+	case t.isOld && t.isOrdered && !t.isSkipped:
 		v.Progress = ReplicaChanging
 		v.Reason = t.delay
 	case t.isOld:
 		v.Progress = ReplicaChanging
-		if t.isSpared {
+		if t.isSkipped {
 			v.Progress = ReplicaStuck
 		}
 		v.Reason = "it was not restarted, because " + t.delay

@@ -349,7 +349,7 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 		return ReplicaChanging, "it is " + h.info.State.String() + " on " + nick
 	case s.runsAwayFromData(l):
 		return ReplicaChanging, "it starts when the app has stopped on the other nodes"
-	case s.awaitsRival(l, r):
+	case s.awaitsIncompatible(l, r):
 		return ReplicaChanging, "it starts when the program that it replaces has stopped"
 	case l.awaitsEarlierRun(r):
 		return ReplicaChanging, "its schedule begins when the run of an earlier version has ended"

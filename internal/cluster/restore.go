@@ -44,8 +44,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		restored.forced = n.Forced
 		restored.locks = n.Locks
 		restored.coreIdentifiers = n.Core
-		restored.availability = n.Standing
-		restored.keepsUnmovable = n.Spares
+		restored.availability = n.Availability
+		restored.keepsUnmovable = n.KeepsUnmovable
 		restored.drain = n.Drain
 		restored.isDiscovered = n.Found
 		restored.hasJoined = n.Joined
@@ -69,7 +69,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.self.knowsDataMarks = true
 	lookup := func(name string) *node { return c.byID[name] }
 	for _, n := range s.Nodes {
-		c.byID[n.Identity.Identifier].nickOwner = lookup(n.Rival)
+		c.byID[n.Identity.Identifier].nickOwner = lookup(n.NickOwner)
 	}
 	jobs := jobRestorer{Core: c, at: at, overtaken: map[*proc]bool{}}
 	for _, app := range s.Applications {

@@ -52,40 +52,40 @@ type savedRecords struct {
 }
 
 type savedNode struct {
-	Identity  Identity      `json:"identity"`
-	State     InstanceState `json:"state"`
-	Epoch     string        `json:"epoch"`
-	Seq       uint64        `json:"seq"`
-	Modes     Modes         `json:"modes"`
-	Tick      Tick          `json:"tick"`
-	TickAt    relativeTime  `json:"tick_at"`
-	Clock     float64       `json:"clock"`
-	ClockAt   relativeTime  `json:"clock_at"`
-	LocalTick Tick          `json:"local_tick"`
-	Forced    []Forced      `json:"forced,omitempty"`
-	Locks     []string      `json:"locks,omitempty"`
-	Core      []string      `json:"core"`
-	Standing  Availability  `json:"standing"`
-	Ending    *NodeShutdown `json:"ending,omitempty"`
-	Spares    bool          `json:"spares,omitempty"`
-	Drain     *Drain        `json:"drain,omitempty"`
-	Found     bool          `json:"found,omitempty"`
-	Joined    bool          `json:"joined,omitempty"`
-	Alive     bool          `json:"alive,omitempty"`
-	Unheard   bool          `json:"unheard,omitempty"`
-	Silence   string        `json:"silence,omitempty"`
-	Refuses   bool          `json:"refuses,omitempty"`
-	Listens   bool          `json:"listens,omitempty"`
-	Muted     string        `json:"muted,omitempty"`
+	Identity       Identity      `json:"identity"`
+	State          InstanceState `json:"state"`
+	Epoch          string        `json:"epoch"`
+	Seq            uint64        `json:"seq"`
+	Modes          Modes         `json:"modes"`
+	Tick           Tick          `json:"tick"`
+	TickAt         relativeTime  `json:"tick_at"`
+	Clock          float64       `json:"clock"`
+	ClockAt        relativeTime  `json:"clock_at"`
+	LocalTick      Tick          `json:"local_tick"`
+	Forced         []Forced      `json:"forced,omitempty"`
+	Locks          []string      `json:"locks,omitempty"`
+	Core           []string      `json:"core"`
+	Availability   Availability  `json:"standing"`
+	Ending         *NodeShutdown `json:"ending,omitempty"`
+	KeepsUnmovable bool          `json:"spares,omitempty"`
+	Drain          *Drain        `json:"drain,omitempty"`
+	Found          bool          `json:"found,omitempty"`
+	Joined         bool          `json:"joined,omitempty"`
+	Alive          bool          `json:"alive,omitempty"`
+	Unheard        bool          `json:"unheard,omitempty"`
+	Silence        string        `json:"silence,omitempty"`
+	Refuses        bool          `json:"refuses,omitempty"`
+	Listens        bool          `json:"listens,omitempty"`
+	Muted          string        `json:"muted,omitempty"`
 	// Absence is nil if an earlier release saved the state.
-	Absence *DownReason  `json:"absence,omitempty"`
-	Trouble string       `json:"trouble,omitempty"`
-	Differs string       `json:"differs,omitempty"`
-	Rival   string       `json:"rival,omitempty"`
-	Refused bool         `json:"refused,omitempty"`
-	Fences  bool         `json:"fences,omitempty"`
-	Revoked bool         `json:"revoked,omitempty"`
-	CheckBy relativeTime `json:"check_by"`
+	Absence   *DownReason  `json:"absence,omitempty"`
+	Trouble   string       `json:"trouble,omitempty"`
+	Differs   string       `json:"differs,omitempty"`
+	NickOwner string       `json:"rival,omitempty"`
+	Refused   bool         `json:"refused,omitempty"`
+	Fences    bool         `json:"fences,omitempty"`
+	Revoked   bool         `json:"revoked,omitempty"`
+	CheckBy   relativeTime `json:"check_by"`
 
 	DeafDeadline relativeTime   `json:"deaf_deadline,omitempty"`
 	Losses       []relativeTime `json:"losses,omitempty"`
@@ -238,41 +238,41 @@ func (c *Core) Save(now time.Time) Saved {
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.cfg.Clock.Latest(), ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{
-			Identity:     n.id,
-			State:        n.state,
-			Epoch:        n.epoch,
-			Seq:          n.seq,
-			Modes:        n.modes,
-			Tick:         n.tick,
-			TickAt:       since(n.tickAt),
-			Clock:        n.clock,
-			ClockAt:      since(n.clockAt),
-			LocalTick:    n.localTick,
-			Forced:       n.forced,
-			Locks:        n.locks,
-			Core:         n.coreIdentifiers,
-			Standing:     n.availability,
-			Ending:       n.shutdown,
-			Spares:       n.keepsUnmovable,
-			Drain:        n.drain,
-			Found:        n.isDiscovered,
-			Joined:       n.hasJoined,
-			Alive:        n.isInGossip,
-			Unheard:      n.contact == contactUnresponsive,
-			Silence:      n.silenceReason,
-			Refuses:      n.rejectsUs,
-			Listens:      n.receivesUs,
-			Muted:        n.silentEpoch,
-			Absence:      new(n.downReason),
-			Trouble:      n.problem,
-			Differs:      n.configMismatch,
-			Rival:        identifierOf(n.nickOwner),
-			Refused:      n.contact == contactRejected,
-			Fences:       n.hasIsolatedUs,
-			Revoked:      n.isRevoked,
-			DeafDeadline: since(n.deafDeadline),
-			CheckBy:      since(n.handshakeDeadline),
-			Losses:       mapSlice(n.losses, since),
+			Identity:       n.id,
+			State:          n.state,
+			Epoch:          n.epoch,
+			Seq:            n.seq,
+			Modes:          n.modes,
+			Tick:           n.tick,
+			TickAt:         since(n.tickAt),
+			Clock:          n.clock,
+			ClockAt:        since(n.clockAt),
+			LocalTick:      n.localTick,
+			Forced:         n.forced,
+			Locks:          n.locks,
+			Core:           n.coreIdentifiers,
+			Availability:   n.availability,
+			Ending:         n.shutdown,
+			KeepsUnmovable: n.keepsUnmovable,
+			Drain:          n.drain,
+			Found:          n.isDiscovered,
+			Joined:         n.hasJoined,
+			Alive:          n.isInGossip,
+			Unheard:        n.contact == contactUnresponsive,
+			Silence:        n.silenceReason,
+			Refuses:        n.rejectsUs,
+			Listens:        n.receivesUs,
+			Muted:          n.silentEpoch,
+			Absence:        new(n.downReason),
+			Trouble:        n.problem,
+			Differs:        n.configMismatch,
+			NickOwner:      identifierOf(n.nickOwner),
+			Refused:        n.contact == contactRejected,
+			Fences:         n.hasIsolatedUs,
+			Revoked:        n.isRevoked,
+			DeafDeadline:   since(n.deafDeadline),
+			CheckBy:        since(n.handshakeDeadline),
+			Losses:         mapSlice(n.losses, since),
 		})
 	}
 	for _, app := range c.apps {

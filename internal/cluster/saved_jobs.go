@@ -42,7 +42,7 @@ type stepRun struct {
 // savedTicket holds the fields of a ticket that releases up to 0.5 do not have.
 type savedTicket struct {
 	Shared      SharedTicket `json:"shared"`
-	Standing    standing     `json:"standing,omitempty"`
+	Stage       ticketStage  `json:"standing,omitempty"`
 	IsWithdrawn bool         `json:"withdrawn,omitempty"`
 }
 
@@ -175,7 +175,7 @@ func (t *ticket) saveAsRestart() savedRestart {
 }
 
 func (t *ticket) saveDetails() *savedTicket {
-	return &savedTicket{Shared: t.publish(), Standing: t.standing, IsWithdrawn: t.isWithdrawn}
+	return &savedTicket{Shared: t.publish(), Stage: t.stage, IsWithdrawn: t.isWithdrawn}
 }
 
 func saveRejection(r rejection) savedRejection {
@@ -302,7 +302,7 @@ func (r jobRestorer) restoreDetails(p *proc, saved *savedTicket) *ticket {
 		return nil
 	}
 	t := saved.Shared.newTicket(p)
-	t.standing = saved.Standing
+	t.stage = saved.Stage
 	t.isWithdrawn = saved.IsWithdrawn
 	return t
 }
@@ -336,7 +336,7 @@ func (r jobRestorer) convertCommand(p *proc, s savedCommand, j savedJob) *ticket
 
 func (r jobRestorer) newConvertedTicket(p *proc, kind plan.Kind, cause Cause) *ticket {
 	t := newTicket(p, kind, cause)
-	t.standing = standingAdmitted
+	t.stage = stageAdmitted
 	t.OverridesStop = cause.Kind == ByRequest && !cause.isUser()
 	t.OverridesFreeze = cause.Kind == ByRequest && p.frozen != nil && !r.overtaken[p]
 	t.noteChangeCount()

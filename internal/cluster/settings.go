@@ -55,8 +55,8 @@ type nodeSettings struct {
 	// usesMemory and inMemory are the fields of the node's last StoredSettings.
 	usesMemory bool
 	inMemory   settings.Set
-	// standing is nil if the node runs a release that publishes none.
-	standing *identity.Standing
+	// appSummary is nil if the node runs a release that publishes none.
+	appSummary *identity.AppSummary
 	// foreign holds the records that the node has published while it had another lineage than the local node.
 	foreign settings.Set
 }
@@ -99,9 +99,9 @@ func (s *settingsStore) sharesLineage(n *node) bool {
 
 func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 	n.settings.isSupported = true
-	s.applyPeerStanding(n, r)
+	s.applyPeerAppSummary(n, r)
 	if r.Lineage != nil {
-		n.settings = nodeSettings{isSupported: true, lineage: *r.Lineage, standing: n.settings.standing}
+		n.settings = nodeSettings{isSupported: true, lineage: *r.Lineage, appSummary: n.settings.appSummary}
 		s.replicas.touchAll()
 	}
 	if s.sharesLineage(n) {
@@ -126,12 +126,12 @@ func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 // mergeFromPeer merges the records of a peer, but lets no undeploy delete the settings of an app that a later deploy
 // keeps. While such a deploy is undecided, the node leaves out the Reset, and fetch asks for it again.
 func (s *settingsStore) mergeFromPeer(received []settings.Record) {
-	standing := standingOf(s.self)
+	summary := appSummaryOf(s.self)
 	received = matching(received, func(r settings.Record) bool {
-		isOverruled := standing.Completed[r.Application] > r.Clock
-		return isOverruled || !s.current.MustPostpone(r, standing.Pending[r.Application])
+		isOverruled := summary.Completed[r.Application] > r.Clock
+		return isOverruled || !s.current.MustPostpone(r, summary.Pending[r.Application])
 	})
-	if rescued := s.current.Rescue(received, standing.Completed); len(rescued) > 0 {
+	if rescued := s.current.Rescue(received, summary.Completed); len(rescued) > 0 {
 		s.publish(rescued)
 	}
 	s.merge(received)

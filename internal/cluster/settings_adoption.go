@@ -8,19 +8,19 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
-// LocalStanding tells the core which apps the node's roll-outs have, so that the settings of an app share its fate when
-// clusters meet. The driver sends it at the start, and after it has saved a change of the roll-outs.
-type LocalStanding struct{ Standing identity.Standing }
+// LocalAppSummary tells the core which apps the node's roll-outs have, so that the settings of an app share its fate
+// when clusters meet. The driver sends it at the start, and after it has saved a change of the roll-outs.
+type LocalAppSummary struct{ AppSummary identity.AppSummary }
 
-func (LocalStanding) event() {}
+func (LocalAppSummary) event() {}
 
 // adoption is the state with which the settingsStore follows the roll-outs into another cluster.
 type adoption struct {
 	// followedMove is the ID of the last identity.Move that the settings have followed.
 	followedMove string
-	// published is the standing that the peers know.
-	published *identity.Standing
-	// hasPublishedChanges is true if the node has published only changes since its last whole standing.
+	// published is the summary that the peers know.
+	published *identity.AppSummary
+	// hasPublishedChanges is true if the node has published only changes since its last whole summary.
 	hasPublishedChanges bool
 	// displaced holds the records that are out of use, until the driver has written them.
 	displaced []settings.Displaced
@@ -42,43 +42,43 @@ func (a *adoption) restore(saved *savedReplicas) {
 	}
 }
 
-// setStanding stores the standing of the local node, without a move that the settings have followed already.
-func (s *settingsStore) setStanding(standing identity.Standing) {
-	if standing.Move.ID == s.adoption.followedMove {
-		standing.Move = identity.Move{}
+// setAppSummary stores the summary of the local node, without a move that the settings have followed already.
+func (s *settingsStore) setAppSummary(summary identity.AppSummary) {
+	if summary.Move.ID == s.adoption.followedMove {
+		summary.Move = identity.Move{}
 	}
-	if !reflect.DeepEqual(s.self.settings.standing, &standing) {
-		s.storeStanding(s.self, &standing)
+	if !reflect.DeepEqual(s.self.settings.appSummary, &summary) {
+		s.storeAppSummary(s.self, &summary)
 	}
 }
 
 // finishMove records that the settings belong to the same cluster as the roll-outs.
 func (s *settingsStore) finishMove() {
-	if standing := standingOf(s.self); standing.Move.ID != "" {
-		s.adoption.followedMove = standing.Move.ID
+	if summary := appSummaryOf(s.self); summary.Move.ID != "" {
+		s.adoption.followedMove = summary.Move.ID
 		s.needsSave = true
-		s.setStanding(standing)
+		s.setAppSummary(summary)
 	}
 }
 
-// publishStanding sends a changed standing to the peers. It must run after reviewLineage, so that they see the end of a
-// contest only once a Master that has lost it has changed its lineage.
-func (s *settingsStore) publishStanding() {
-	if standingOf(s.self).Move.ID != "" {
+// publishAppSummary sends a changed summary to the peers. It must run after reviewLineage, so that they see the end of
+// a contest only once a Master that has lost it has changed its lineage.
+func (s *settingsStore) publishAppSummary() {
+	if appSummaryOf(s.self).Move.ID != "" {
 		own := s.sideOf(s.self)
 		isElsewhere := func(n *node) bool { return s.isConnected(n) && !slices.Contains(own, n) }
 		if len(own) > 1 && !slices.ContainsFunc(s.nodes, isElsewhere) {
 			s.finishMove()
 		}
 	}
-	s.shareStanding()
+	s.shareAppSummary()
 }
 
-func standingOf(n *node) identity.Standing {
-	if n.settings.standing == nil {
-		return identity.Standing{}
+func appSummaryOf(n *node) identity.AppSummary {
+	if n.settings.appSummary == nil {
+		return identity.AppSummary{}
 	}
-	return *n.settings.standing
+	return *n.settings.appSummary
 }
 
 // A lineageSide lists the connected nodes that have one lineage.
@@ -91,23 +91,23 @@ func (s *settingsStore) sideOf(member *node) lineageSide {
 	})
 }
 
-func (side lineageSide) has(matches func(identity.Standing) bool) bool {
-	return slices.ContainsFunc(side, func(n *node) bool { return matches(standingOf(n)) })
+func (side lineageSide) has(matches func(identity.AppSummary) bool) bool {
+	return slices.ContainsFunc(side, func(n *node) bool { return matches(appSummaryOf(n)) })
 }
 
 func (side lineageSide) hasApp(name string) bool {
-	return side.has(func(s identity.Standing) bool { return s.ClaimTo(name) == identity.HasApp })
+	return side.has(func(s identity.AppSummary) bool { return s.ClaimTo(name) == identity.HasApp })
 }
 
 // hasBrought reports whether the roll-outs of the other side have an app only because they adopted it from this one.
 func (side lineageSide) hasBrought(name string) bool {
-	return side.has(func(s identity.Standing) bool { return slices.Contains(s.Move.Adopted, name) })
+	return side.has(func(s identity.AppSummary) bool { return slices.Contains(s.Move.Adopted, name) })
 }
 
 // isDisplaced reports whether the lineage has the settings of an app that the roll-outs have set aside.
 func (side lineageSide) isDisplaced() bool {
 	isLost := func(name string) bool { return !side.hasApp(name) }
-	return side.has(func(s identity.Standing) bool { return slices.ContainsFunc(s.Move.Displaced, isLost) })
+	return side.has(func(s identity.AppSummary) bool { return slices.ContainsFunc(s.Move.Displaced, isLost) })
 }
 
 // claimTo returns the claim of a side that has the given records.
@@ -128,7 +128,7 @@ func (s *settingsStore) isContested(peer *node) bool {
 		return false
 	}
 	theirs := s.sideOf(peer)
-	return s.sideOf(s.self).has(func(own identity.Standing) bool { return theirs.has(own.Contests) })
+	return s.sideOf(s.self).has(func(own identity.AppSummary) bool { return theirs.has(own.Contests) })
 }
 
 // fateOf returns what becomes of the local settings of an application in the lineage of a peer, which has the records
@@ -139,9 +139,9 @@ func (s *settingsStore) fateOf(name string, peer *node, known settings.Set) iden
 	switch {
 	case own.hasBrought(name):
 		claim = identity.NoClaim
-	case slices.Contains(standingOf(s.self).Move.Found, name) && !own.hasApp(name):
+	case slices.Contains(appSummaryOf(s.self).Move.Found, name) && !own.hasApp(name):
 		claim = identity.HasApp
-	case peer.settings.standing == nil:
+	case peer.settings.appSummary == nil:
 		// An earlier release does not name its apps.
 		if known.HasCommands(name) {
 			claim = identity.HasApp

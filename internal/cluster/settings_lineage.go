@@ -31,7 +31,7 @@ func (s *settingsStore) ensureLineage() {
 
 // setLineage publishes the current settings under another lineage.
 func (s *settingsStore) setLineage(lineage settings.Lineage) {
-	s.self.settings = nodeSettings{isSupported: true, lineage: lineage, standing: s.self.settings.standing}
+	s.self.settings = nodeSettings{isSupported: true, lineage: lineage, appSummary: s.self.settings.appSummary}
 	s.needsSave = true
 	s.fetchAt = s.core.currentTime()
 	s.replicas.touchAll()
@@ -57,8 +57,8 @@ func (s *settingsStore) reviewLineage() {
 			s.ensureLineage()
 		}
 	case master.modes.State.hasActiveMaster() && master.seesRunning(s.self):
-		// A Master that knows of standings is about to leave a displaced lineage.
-		if !s.sharesLineage(master) && (master.settings.standing == nil || s.rankOf(master) != displacedRank ||
+		// A Master that knows of app summaries is about to leave a displaced lineage.
+		if !s.sharesLineage(master) && (master.settings.appSummary == nil || s.rankOf(master) != displacedRank ||
 			s.rankOf(s.self) <= displacedRank) {
 			s.adoptLineage(master)
 		}
@@ -79,7 +79,7 @@ func (s *settingsStore) bestLineage() *node {
 		}
 		// The settings of a standalone daemon must not apply to programs that the Master has of its own. But an earlier
 		// release would delete its secrets if it had to follow.
-		wouldLoseSecrets := n.settings.standing == nil &&
+		wouldLoseSecrets := n.settings.appSummary == nil &&
 			slices.ContainsFunc(n.settings.stored.All(), settings.Record.HasSecret)
 		if lineage.IsStandalone && s.replicas.offersPrograms() && !wouldLoseSecrets && s.rankOf(best) == noLineageRank {
 			continue
@@ -112,7 +112,7 @@ func (s *settingsStore) rankOf(holder *node) int {
 		return lineage.Has(n.id.Identifier) || s.isConnected(n) && n.settings.lineage.ID == lineage.ID
 	})
 	if lineage.IsStandalone && len(members) < 2 {
-		if slices.ContainsFunc(standingOf(holder).Apps, s.sideOf(holder).hasApp) {
+		if slices.ContainsFunc(appSummaryOf(holder).Apps, s.sideOf(holder).hasApp) {
 			return standaloneWithAppsRank
 		}
 		return standaloneRank

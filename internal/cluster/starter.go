@@ -44,10 +44,10 @@ func (c *Core) obeyVerdict(t *ticket, v plan.Verdict) (hasChanged bool) {
 	if v.Act == plan.Withdraw {
 		return c.withdrawTicket(t)
 	}
-	t.standing = standingAdmitted
+	t.stage = stageAdmitted
 	switch {
 	case v.IsDormant:
-		t.standing = standingDormant
+		t.stage = stageDormant
 	case v.Act == plan.Follow:
 		t.beginSequence()
 		t.isOrderedHere = t.IsResumed
@@ -76,7 +76,7 @@ func (t *ticket) beginSequence() {
 		return
 	}
 	for _, other := range t.proc.app.startJob.tickets {
-		isWaiting := other.standing != standingDormant && !other.AwaitsStop
+		isWaiting := other.stage != stageDormant && !other.AwaitsStop
 		other.HasBegun = other.HasBegun || other == t || isWaiting && other.BeginsWith(&t.Ticket)
 	}
 }
@@ -97,7 +97,7 @@ func (c *Core) watchBlocker(t *ticket, blocker *proc) bool {
 	watch := newTicket(blocker, plan.Step, t.cause)
 	watch.OverridesStop = c.isStoppedByUser(blocker)
 	watch.HasBegun = true
-	watch.standing = standingAdmitted
+	watch.stage = stageAdmitted
 	c.starter.add(watch)
 	c.followRun(watch)
 	return true
@@ -193,7 +193,7 @@ func (c *Core) withdrawTicket(t *ticket) (hasEnded bool) {
 	case reason == plan.StoppedByUser:
 		c.stopOvertakenStart(t)
 		// If the stop came before the ticket, the sequence skips the process and continues.
-		if t.standing == standingAdmitted {
+		if t.stage == stageAdmitted {
 			c.haltSequenceAt(t)
 		}
 	case t.Kind == plan.Step: // The ticket that needs the step gets a verdict of its own.

@@ -61,7 +61,7 @@ func (s SharedTicket) newTicket(p *proc) *ticket {
 // publishTickets returns the value of Modes.Tickets.
 func (c *Core) publishTickets() (shared []SharedTicket) {
 	for t := range c.starter.tickets() {
-		if t.isActive() || t.standing == standingDormant {
+		if t.isActive() || t.stage == stageDormant {
 			if shared == nil {
 				shared = make([]SharedTicket, 0, len(c.sharedModes.Tickets)+1)
 			}

@@ -30,7 +30,7 @@ type ticket struct {
 	// obsoleteAfter is the highest ProcessInfo.Change that the process can reach without being started again.
 	obsoleteAfter uint64
 
-	standing standing
+	stage ticketStage
 	// isJudged is true if the ticket was part of the last input of plan.Decide.
 	isJudged bool
 	// verdict is the last verdict for the ticket. The reply to a request reads it after the ticket has ended.
@@ -47,19 +47,19 @@ type ticket struct {
 	failedOn rejections
 }
 
-// standing summarizes the verdicts that a ticket has had. The numbers are part of the handover of an upgrade.
-type standing int
+// ticketStage summarizes the verdicts that a ticket has had. The numbers are part of the handover of an upgrade.
+type ticketStage int
 
 const (
-	standingNew      standing = 0 // The ticket has had no verdict.
-	standingDormant  standing = 1 // The ticket waits for another change to end, and does not count as work.
-	standingAdmitted standing = 2 // The ticket waits for its turn, or is under way.
+	stageNew      ticketStage = 0 // The ticket has had no verdict.
+	stageDormant  ticketStage = 1 // The ticket waits for another change to end, and does not count as work.
+	stageAdmitted ticketStage = 2 // The ticket waits for its turn, or is under way.
 )
 
 // isActive reports whether the ticket counts as work in progress. Most tickets of the kinds Returned and Created end at
 // their first verdict, so those kinds count only after it.
 func (t *ticket) isActive() bool {
-	return t.standing == standingAdmitted || t.standing == standingNew && t.Kind > plan.Created
+	return t.stage == stageAdmitted || t.stage == stageNew && t.Kind > plan.Created
 }
 
 // isForClient reports whether a client has asked for the start. Such a ticket needs no Master.

@@ -216,14 +216,14 @@ func (c *Core) View() *View {
 
 func (n *node) buildView() *InstanceView {
 	n.ownsInstances = false
-	rival := ""
+	nickOwner := ""
 	if n.nickOwner != nil {
-		rival = n.nickOwner.id.Identifier
+		nickOwner = n.nickOwner.id.Identifier
 	}
 	return &InstanceView{
 		Identity:       n.id,
 		State:          n.state,
-		NickOwner:      rival,
+		NickOwner:      nickOwner,
 		Modes:          n.modes,
 		Tick:           n.tick,
 		TickAt:         n.tickAt,

@@ -219,7 +219,7 @@ func (d *driver) publishReplicaState(state rollout.Saved) {
 		}
 	}
 	d.deps.Supervisor.SetOutdatedPrograms(outdated)
-	d.deps.Scheduler.SetStanding(state.Standing())
+	d.deps.Scheduler.SetAppSummary(state.AppSummary())
 	if !reflect.DeepEqual(plans, d.replicaPlans) {
 		d.replicaPlans = plans
 		d.deps.Scheduler.SetReplicaPlans(plans)

@@ -249,7 +249,7 @@ func (d *driver) awaitReplicas(
 // awaitLocalStarts waits until the Master has started the replicas of this node.
 func (d *driver) awaitLocalStarts(ctx context.Context, r *rollout.Rollout) error {
 	timeout := assignTimeout
-	if slices.ContainsFunc(r.Replicas, func(c cluster.ReplicaChange) bool { return len(c.Rivals) > 0 }) {
+	if slices.ContainsFunc(r.Replicas, func(c cluster.ReplicaChange) bool { return len(c.Incompatible) > 0 }) {
 		timeout = startTimeout // A rival may be slow to stop.
 	}
 	return d.awaitReplicas(ctx, r, timeout, findUnstarted).err()

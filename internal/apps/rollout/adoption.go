@@ -20,17 +20,17 @@ type Displacement struct {
 // IsDisplaced reports whether the node still has to set the files of the app aside.
 func (h Inventory) IsDisplaced() bool { return h.Displacement.Move != "" }
 
-// Standing returns what the cluster core must know about the apps of the node; see cluster.LocalStanding.
-func (s Saved) Standing() identity.Standing {
-	standing := identity.Standing{Cluster: s.Identity.ID, Apps: appNames(s.Rollouts), Move: s.Move}
-	standing.Completed, standing.Pending = s.witnessedCommands()
-	standing.Installed = s.installedVersions()
-	standing.ForeignData = s.findForeignData()
-	standing.KnowsChanges = true
-	return standing
+// AppSummary returns what the cluster core must know about the apps of the node; see cluster.LocalAppSummary.
+func (s Saved) AppSummary() identity.AppSummary {
+	summary := identity.AppSummary{Cluster: s.Identity.ID, Apps: appNames(s.Rollouts), Move: s.Move}
+	summary.Completed, summary.Pending = s.witnessedCommands()
+	summary.Installed = s.installedVersions()
+	summary.ForeignData = s.findForeignData()
+	summary.KnowsChanges = true
+	return summary
 }
 
-// installedVersions returns the field Installed of an identity.Standing.
+// installedVersions returns the field Installed of an identity.AppSummary.
 func (s Saved) installedVersions() map[string]identity.Installed {
 	versions := map[string]identity.Installed{}
 	for _, r := range s.Rollouts {

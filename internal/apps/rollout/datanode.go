@@ -20,7 +20,7 @@ func (r *Rollout) describeNewDataNode() []string {
 }
 
 // findForeignData returns the sorted names of the displaced apps whose data the node has yet to set aside. The result
-// is the value of identity.Standing.ForeignData.
+// is the value of identity.AppSummary.ForeignData.
 func (s Saved) findForeignData() (apps []string) {
 	for subject, h := range s.Inventories {
 		if h.HasForeignMark || h.IsDisplaced() && !h.Displacement.KeepsData {

@@ -12,7 +12,7 @@ func TestNewcomerDisownsTheDataOfDisplacedApps(t *testing.T) {
 		NewSubject(App, "undeployed"): {HasForeignMark: true},
 		NewSubject(App, "unique"):     {},
 	}}
-	if got, want := saved.Standing().ForeignData, []string{"displaced", "undeployed"}; !slices.Equal(got, want) {
+	if got, want := saved.AppSummary().ForeignData, []string{"displaced", "undeployed"}; !slices.Equal(got, want) {
 		t.Errorf("ForeignData = %v, want %v", got, want)
 	}
 }

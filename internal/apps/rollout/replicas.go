@@ -46,7 +46,7 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 	}
 	for i := range plans {
 		plans[i].IsOnTrial = IsOfApp(*r) && (r.Phase == Changing || r.Phase == RollingBack)
-		r.Replicas[i].KeepRivalsApart(&plans[i], r.Phase == RollingBack)
+		r.Replicas[i].KeepIncompatibleApart(&plans[i], r.Phase == RollingBack)
 		plans[i].IsForced = r.IsForced || r.IsRemoval()
 		plans[i].IsSpareOptional = r.ToleratesFailedSpare()
 		if r.Phase == Changing || r.Phase >= Committing {

@@ -13,7 +13,7 @@ func (r *Rollout) KeepSettings(current settings.Set) (cluster.ChangeSettings, bo
 	return request, isNeeded && IsOfApp(*r) && r.Complete().Number > 0
 }
 
-// witnessedCommands returns the fields Completed and Pending of an identity.Standing. They protect the settings until
+// witnessedCommands returns the fields Completed and Pending of an identity.AppSummary. They protect the settings until
 // the record from KeepSettings does. A node that has missed a roll-out may have the settings of an earlier app of that
 // name, so it protects nothing.
 func (s Saved) witnessedCommands() (completed, pending map[string]int64) {

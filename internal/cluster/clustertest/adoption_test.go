@@ -20,29 +20,29 @@ func secretOfShop(value string, clock int64) []settings.Record {
 
 func TestSettingsShareTheFateOfTheirApp(t *testing.T) {
 	shop := []string{"shop"}
-	server := identity.Standing{Cluster: "server", Apps: shop}
-	member := identity.Standing{Cluster: "cluster", Apps: shop}
+	server := identity.AppSummary{Cluster: "server", Apps: shop}
+	member := identity.AppSummary{Cluster: "cluster", Apps: shop}
 	adopted, displaced := member, member
 	adopted.Move = identity.Move{ID: "move", Adopted: shop}
 	displaced.Move = identity.Move{ID: "move", Found: shop, Displaced: shop}
 	tests := []struct {
 		name string
-		// The newcomer has K=own with the clock 2. It reports its standings one after the other.
-		newcomer []identity.Standing
+		// The newcomer has K=own with the clock 2. It reports its summaries one after the other.
+		newcomer []identity.AppSummary
 		parent   string
-		cluster  identity.Standing
+		cluster  identity.AppSummary
 		records  []settings.Record
 		want     string
 	}{
-		{name: "settings move first", newcomer: []identity.Standing{server}, want: "K=own"},
-		{name: "roll-outs move first", newcomer: []identity.Standing{adopted}, cluster: member, want: "K=own"},
-		{name: "no app on either side", newcomer: []identity.Standing{{}}, want: "K=own"},
-		{name: "only the cluster has the app", newcomer: []identity.Standing{{}}, cluster: member},
-		{name: "same name", newcomer: []identity.Standing{server, displaced}, cluster: member,
+		{name: "settings move first", newcomer: []identity.AppSummary{server}, want: "K=own"},
+		{name: "roll-outs move first", newcomer: []identity.AppSummary{adopted}, cluster: member, want: "K=own"},
+		{name: "no app on either side", newcomer: []identity.AppSummary{{}}, want: "K=own"},
+		{name: "only the cluster has the app", newcomer: []identity.AppSummary{{}}, cluster: member},
+		{name: "same name", newcomer: []identity.AppSummary{server, displaced}, cluster: member,
 			records: secretOfShop("theirs", 1), want: "K=theirs"},
-		{name: "removed secret", newcomer: []identity.Standing{displaced}, cluster: member, records: secretOfShop("", 1)},
-		{name: "old backup", newcomer: []identity.Standing{member}, cluster: member, records: secretOfShop("", 3)},
-		{name: "member that ran standalone", newcomer: []identity.Standing{member}, parent: "cluster", cluster: member},
+		{name: "removed secret", newcomer: []identity.AppSummary{displaced}, cluster: member, records: secretOfShop("", 1)},
+		{name: "old backup", newcomer: []identity.AppSummary{member}, cluster: member, records: secretOfShop("", 3)},
+		{name: "member that ran standalone", newcomer: []identity.AppSummary{member}, parent: "cluster", cluster: member},
 	}
 	for _, tt := range tests {
 		for _, nick := range []string{"n1", "n3"} { // n1 becomes the Master.
@@ -50,15 +50,15 @@ func TestSettingsShareTheFateOfTheirApp(t *testing.T) {
 				l := newReplicaLab(t)
 				newcomer := l.w.Node(nick)
 				for _, n := range l.w.nodes {
-					standing := tt.cluster
+					summary := tt.cluster
 					n.disk.file = settings.File{Lineage: settings.Lineage{ID: "cluster"}, Records: tt.records}
 					if n == newcomer {
-						standing = tt.newcomer[0]
+						summary = tt.newcomer[0]
 						n.disk.file.Lineage = settings.Lineage{ID: "server", IsStandalone: true, Parent: tt.parent}
 						n.disk.file.Records = secretOfShop("own", 2)
 					}
 					n.Start()
-					n.step(cluster.LocalStanding{Standing: standing})
+					n.step(cluster.LocalAppSummary{AppSummary: summary})
 				}
 				// An upgrade in place must not lose the records that the node has been unable to set aside.
 				newcomer.disk.isFull = true
@@ -66,8 +66,8 @@ func TestSettingsShareTheFateOfTheirApp(t *testing.T) {
 				newcomer.upgrade()
 				newcomer.disk.isFull = false
 				isSetAside := false
-				for _, standing := range tt.newcomer {
-					newcomer.step(cluster.LocalStanding{Standing: standing})
+				for _, summary := range tt.newcomer {
+					newcomer.step(cluster.LocalAppSummary{AppSummary: summary})
 					for end := l.w.now + time.Minute; l.w.runNextEvent(end); {
 						for _, d := range newcomer.disk.file.Displaced {
 							isSetAside = isSetAside || slices.Equal(d.Records, secretOfShop("own", 2))

@@ -25,7 +25,7 @@ func TestNewcomerBringsItsCertificates(t *testing.T) {
 				n.disk.file.Records = []settings.Record{slot("a", "", 2), slot("b", "own", 2), slot("c", "own", 2)}
 			}
 			n.Start()
-			n.step(cluster.LocalStanding{})
+			n.step(cluster.LocalAppSummary{})
 		}
 		for end := l.w.now + time.Minute; l.w.runNextEvent(end); {
 			if displaced := l.w.Node(newcomer).disk.file.Displaced; len(displaced) > 0 {

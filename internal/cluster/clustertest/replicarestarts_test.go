@@ -163,9 +163,9 @@ func TestRestartReachesDuplicateThatTakesOver(t *testing.T) {
 func TestRestartInTurnHaltsAtFailure(t *testing.T) {
 	l := newRestartLab(t, process.ReplicaOptions{Count: 3})
 	l.setFailing(true)
-	const spared = "not restarted, because the restart of mail:send_0 has failed"
+	const skipped = "not restarted, because the restart of mail:send_0 has failed"
 	for range 2 { // The second restart begins with the FATAL replica.
-		l.wantRestart("mail:send", "it has failed on", spared, spared)
+		l.wantRestart("mail:send", "it has failed on", skipped, skipped)
 		l.wantRunning(2, 0)
 	}
 	l.setFailing(false)

@@ -188,7 +188,7 @@ func TestReplicaOfWinningVersionSurvivesSplit(t *testing.T) {
 			l.w.Partition(nil, []string{"n3"})
 			l.wait()
 			for i, saved := range []rollout.Saved{tt.majority, tt.majority, state("c", "c", 2)} {
-				l.w.nodes[i].step(cluster.LocalStanding{Standing: saved.Standing()})
+				l.w.nodes[i].step(cluster.LocalAppSummary{AppSummary: saved.AppSummary()})
 			}
 			l.w.Heal()
 			l.wait()

@@ -139,7 +139,7 @@ func (d *rolloutNode) save() {
 	}
 	d.saved = data
 	if len(d.cfg.Members) > 0 { // In the other scenarios, no node meets another cluster.
-		d.step(cluster.LocalStanding{Standing: saved.Standing()})
+		d.step(cluster.LocalAppSummary{AppSummary: saved.AppSummary()})
 	}
 	if len(saved.Rollouts) == 0 {
 		return

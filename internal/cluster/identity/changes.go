@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// InstalledSince returns the entries of Installed that differ from an earlier standing. isComplete is false if the
-// peers would see any other difference, or if one of the standings is nil.
-func (s *Standing) InstalledSince(old *Standing) (changed map[string]Installed, isComplete bool) {
+// InstalledSince returns the entries of Installed that differ from an earlier summary. isComplete is false if the
+// peers would see any other difference, or if one of the summaries is nil.
+func (s *AppSummary) InstalledSince(old *AppSummary) (changed map[string]Installed, isComplete bool) {
 	if s == nil || old == nil || s.Cluster != old.Cluster || s.KnowsChanges != old.KnowsChanges ||
 		!slices.Equal(s.Apps, old.Apps) || !slices.Equal(s.ForeignData, old.ForeignData) ||
 		!reflect.DeepEqual(s.Move, old.Move) {
@@ -28,8 +28,8 @@ func (s *Standing) InstalledSince(old *Standing) (changed map[string]Installed, 
 	return changed, true
 }
 
-// WithInstalled returns a copy of the standing with the changes that InstalledSince has found.
-func (s Standing) WithInstalled(changed map[string]Installed) *Standing {
+// WithInstalled returns a copy of the summary with the changes that InstalledSince has found.
+func (s AppSummary) WithInstalled(changed map[string]Installed) *AppSummary {
 	installed := make(map[string]Installed, len(s.Installed))
 	maps.Copy(installed, s.Installed)
 	maps.Copy(installed, changed)

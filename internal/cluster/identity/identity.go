@@ -33,8 +33,8 @@ func Decide(newcomer, cluster Claim) Fate {
 	return SetAside
 }
 
-// Standing describes the roll-outs of one node. Its slices are never modified in place.
-type Standing struct {
+// AppSummary describes the roll-outs of one node. Its slices are never modified in place.
+type AppSummary struct {
 	// Cluster is the ID of the cluster that the roll-outs belong to.
 	Cluster string `json:"cluster,omitempty"`
 	// Apps names the apps that have a roll-out, including the undeployed ones.
@@ -44,7 +44,7 @@ type Standing struct {
 	ForeignData []string `json:"foreign_data,omitempty"`
 	// Installed holds, by app, the last complete version that the node has installed.
 	Installed map[string]Installed `json:"installed,omitempty"`
-	// KnowsChanges is false for an older daemon, which needs the whole standing of a peer whenever it changes.
+	// KnowsChanges is false for an older daemon, which needs the whole summary of a peer whenever it changes.
 	KnowsChanges bool `json:"knows_changes,omitempty"`
 	// Completed and Pending describe, by app, the latest roll-out if the node has taken part in it. They hold the
 	// timestamps of the commands for the version in use and for the version on trial. The peers do not need them.
@@ -73,7 +73,7 @@ type Move struct {
 }
 
 // ClaimTo returns the claim that the node's roll-outs give its settings. An app that it found at its move gives none.
-func (s Standing) ClaimTo(name string) Claim {
+func (s AppSummary) ClaimTo(name string) Claim {
 	if slices.Contains(s.Apps, name) && !slices.Contains(s.Move.Found, name) {
 		return HasApp
 	}
@@ -81,7 +81,7 @@ func (s Standing) ClaimTo(name string) Claim {
 }
 
 // Contests reports whether two nodes have apps of the same name from different clusters. That lasts until one moves.
-func (s Standing) Contests(other Standing) bool {
+func (s AppSummary) Contests(other AppSummary) bool {
 	return s.Cluster != other.Cluster && slices.ContainsFunc(s.Apps, func(name string) bool {
 		return slices.Contains(other.Apps, name)
 	})

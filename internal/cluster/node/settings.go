@@ -11,10 +11,11 @@ import (
 // lastWriteTimeout is how long the node waits for a write of the settings or of the desired state.
 const lastWriteTimeout = 5 * time.Second
 
-// SetStanding reports the apps of this node; see [cluster.LocalStanding]. A standalone daemon meets no other cluster.
-func (n *Node) SetStanding(standing identity.Standing) {
+// SetAppSummary reports the apps of this node; see [cluster.LocalAppSummary]. A standalone daemon meets no other
+// cluster.
+func (n *Node) SetAppSummary(summary identity.AppSummary) {
 	if !n.cfg.Core.IsStandalone {
-		n.inbox.put(cluster.LocalStanding{Standing: standing})
+		n.inbox.put(cluster.LocalAppSummary{AppSummary: summary})
 	}
 }
 

@@ -33,7 +33,7 @@ func (s Set) overrules(reset Record, completed int64) bool {
 // Rescue returns copies of the records that must survive the Resets in received. If a later deploy overrules a Reset,
 // Rescue copies all records that the Reset would delete. Otherwise it copies only the removals of secrets; see
 // KeepRemovals. The copies have clocks just above the clock of the Reset, and keep their order. completed is the field
-// Completed of the node's identity.Standing.
+// Completed of the node's identity.AppSummary.
 func (s Set) Rescue(received []Record, completed map[string]int64) (rescued []Record) {
 	for _, reset := range received {
 		if reset.Kind != Reset || s.Covers(reset) {

@@ -23,8 +23,8 @@ type Scheduler interface {
 	CommandClock() *hlc.Clock
 	// SetReplicaPlans replaces the plans of the roll-outs that are under way. It never blocks.
 	SetReplicaPlans([]cluster.ReplicaPlan)
-	// SetStanding reports the apps that the roll-outs of this node have. It never blocks.
-	SetStanding(identity.Standing)
+	// SetAppSummary reports the apps that the roll-outs of this node have. It never blocks.
+	SetAppSummary(identity.AppSummary)
 	// SetIngress publishes the key and the domains of this node's ingress. It never blocks.
 	SetIngress(cluster.IngressReport)
 	// SetDataMark publishes the mark that this node has stored for an app. The zero Mark removes it. It never blocks.

@@ -7,19 +7,19 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/identity"
 )
 
-func TestStandingIsSharedAsChanges(t *testing.T) {
+func TestAppSummaryIsSharedAsChanges(t *testing.T) {
 	l := newLab(t, "", nil)
 	peer := l.c.replicas.nodes[1]
-	standing := func(sum string) identity.Standing {
+	summary := func(sum string) identity.AppSummary {
 		installed := map[string]identity.Installed{"mail": {Sum: "m"}, "shop": {Sum: sum}}
-		return identity.Standing{Apps: []string{"mail", "shop"}, Installed: installed, KnowsChanges: true}
+		return identity.AppSummary{Apps: []string{"mail", "shop"}, Installed: installed, KnowsChanges: true}
 	}
 	// install returns what the node publishes after a deploy.
 	install := func(sum string) *ReplicaReport {
 		t.Helper()
-		for _, effect := range l.step(LocalStanding{Standing: standing(sum)}) {
+		for _, effect := range l.step(LocalAppSummary{AppSummary: summary(sum)}) {
 			if share, ok := effect.(Share); ok && share.Delta.Replicas != nil {
-				if r := share.Delta.Replicas; r.Standing != nil || r.Installed != nil {
+				if r := share.Delta.Replicas; r.AppSummary != nil || r.Installed != nil {
 					return r
 				}
 			}
@@ -29,19 +29,19 @@ func TestStandingIsSharedAsChanges(t *testing.T) {
 	}
 
 	whole, changes := install("a"), install("b")
-	if changes.Standing != nil || len(changes.Installed) != 1 {
+	if changes.AppSummary != nil || len(changes.Installed) != 1 {
 		t.Errorf("after a deploy, the node publishes %+v, want one version", changes)
 	}
 	l.c.replicas.applyReplicaReport(peer, whole)
 	l.c.replicas.applyReplicaDelta(peer, changes)
-	if got, want := standingOf(peer), standing("b"); !reflect.DeepEqual(got, want) {
-		t.Errorf("rebuilt standing = %+v, want %+v", got, want)
+	if got, want := appSummaryOf(peer), summary("b"); !reflect.DeepEqual(got, want) {
+		t.Errorf("rebuilt summary = %+v, want %+v", got, want)
 	}
 
-	l.c.replicas.applyReplicaDelta(peer, &ReplicaReport{Standing: &identity.Standing{}})
+	l.c.replicas.applyReplicaDelta(peer, &ReplicaReport{AppSummary: &identity.AppSummary{}})
 	for _, sum := range []string{"b", "c"} {
-		if got := install(sum); got.Standing == nil {
-			t.Errorf("beside an older daemon, the node publishes %+v, want its whole standing", got)
+		if got := install(sum); got.AppSummary == nil {
+			t.Errorf("beside an older daemon, the node publishes %+v, want its whole summary", got)
 		}
 	}
 }
