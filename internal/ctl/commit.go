@@ -4,8 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/apps/archive"
-	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
+	"github.com/supvisors/supvisors/internal/ctl/upload"
 	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
@@ -18,16 +17,8 @@ func printableCommit(commit *git.Commit) git.Commit {
 }
 
 // findCommit returns the Git commit of an upload. A failure is only a warning, because a deploy needs no commit.
-func (c *control) findCommit(ctx context.Context, u *upload) git.Commit {
-	gitCtx, cancel := context.WithTimeoutCause(ctx, gitrepo.Timeout, gitrepo.ErrTimeout)
-	defer cancel()
-	switch {
-	case u.stream != nil: // A stream can be read only once, so the daemon looks for its hash.
-		return git.Commit{}
-	case u.file != nil:
-		return gitrepo.AddSubject(gitCtx, ".", archive.ReadCommit(ctx, u.file))
-	}
-	commit, err := gitrepo.ReadHead(gitCtx, u.folder)
+func (c *control) findCommit(ctx context.Context, u *upload.Upload) git.Commit {
+	commit, err := u.FindCommit(ctx)
 	if err != nil && ctx.Err() == nil {
 		c.notef("warning: the version will not record its Git commit: %v", err)
 	}

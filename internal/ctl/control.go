@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/upload"
 	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -49,7 +50,7 @@ type control struct {
 	// optionsOutsideApp holds the options that enterAppContext has replaced, or nil.
 	optionsOutsideApp *options
 	// sentApp is the app file of the running deploy, or nil. The daemon's messages refer to its lines.
-	sentApp *appFile
+	sentApp *upload.AppFile
 	// transport carries the requests if there is no context. Copies of the control share it.
 	transport *client.Transport
 	// node is the node to which the server forwards the calls. It is empty if the calls are for the server

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/upload"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/rpc"
@@ -130,7 +131,7 @@ func (c *control) failDeploy(status int, err error) error {
 // deployVersion uploads a new version of an app or a release, and shows its roll-out or its plan.
 func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc.Map) error {
 	began := time.Now()
-	u, isApp := in.input.upload, in.input.app != nil
+	u, isApp := &transfer{Upload: in.input.upload}, in.input.app != nil
 	c.sentApp = in.input.app
 	defer func() { c.sentApp = nil }()
 	wait, _ := in.waitTime() // validateDeploy has checked the value.
@@ -140,11 +141,11 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 		for _, note := range in.input.app.Notes {
 			c.notef("note: %s", note)
 		}
-		size, err = u.prepareApp(ctx, in.input.app)
+		size, err = u.PrepareApp(ctx, in.input.app)
 	} else {
-		err = u.prepareRelease(ctx, in.names[0], wait > 0)
+		err = u.PrepareRelease(ctx, in.names[0], wait > 0)
 	}
-	for _, warning := range u.warnings {
+	for _, warning := range u.Warnings {
 		c.notef("warning: %s", warning)
 	}
 	if err != nil {
@@ -159,10 +160,10 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 		}
 	}
 
-	u.commit = c.findCommit(ctx, u)
+	u.commit = c.findCommit(ctx, u.Upload)
 	u.isPlan = in.isSet("plan")
 	raw, err := c.sendWhenFree(ctx, u, options, wait)
-	local, isLocal := errors.AsType[*packError](err)
+	local, isLocal := errors.AsType[*upload.PackError](err)
 	switch {
 	case isLocal:
 		return c.failDeploy(exitGeneric, local)
@@ -171,14 +172,14 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	case in.isSet("plan"):
 		return c.showAppPlan(raw)
 	}
-	r, err := c.sentApp.decodeStartedDeploy(raw)
+	r, err := decodeStartedDeploy(c.sentApp, raw)
 	if err != nil {
 		return err
 	}
 	c.reportDroppedCommit(u.commit, r)
 	c.printSentSize(u)
 	return c.showRollout(ctx, r, showOptions{
-		subject:         releaseSubject(u.subject),
+		subject:         releaseSubject(u.Subject),
 		began:           began,
 		uploadTime:      time.Since(began) - u.waited,
 		printsAddresses: isApp,
@@ -186,7 +187,7 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 }
 
 // sendWhenFree sends an upload. While another roll-out or upload is in the way, it waits for up to the given time.
-func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, wait time.Duration) (any, error) {
+func (c *control) sendWhenFree(ctx context.Context, u *transfer, options rpc.Map, wait time.Duration) (any, error) {
 	const firstDelay, maxDelay = 250 * time.Millisecond, 10 * time.Second
 	waitCtx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -194,7 +195,7 @@ func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, 
 	began := time.Now()
 	for delay := firstDelay; ; delay = min(2*delay, maxDelay) {
 		u.waited = time.Since(began)
-		r, err := c.sentApp.relocateResponse(c.sendUpload(ctx, u, options))
+		r, err := c.sentApp.RelocateResponse(c.sendUpload(ctx, u, options))
 		if !isFault(err, rpc.StillRunning) || waitCtx.Err() != nil {
 			return r, err
 		}
@@ -202,7 +203,7 @@ func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, 
 			shown = reason
 			fmt.Fprintf(c.errOut, "waiting: %s\n", console.Sanitize(reason))
 		}
-		if c.awaitBlockingRollout(waitCtx, u.subject) {
+		if c.awaitBlockingRollout(waitCtx, u.Subject) {
 			continue
 		}
 		wakeup.Sleep(waitCtx, delay)

@@ -19,6 +19,6 @@
 //   - The files cluster*.go have the commands of Supvisors. Most other files are named after their commands.
 //
 // The subpackages are client for the connection, console for the terminal, mcp for AI assistants, top for the
-// interactive process table, view for layouts that fit a terminal, and fallback for servers that cannot run an
-// operation.
+// interactive process table, view for layouts that fit a terminal, upload for the files that deploy sends, and fallback
+// for servers that cannot run an operation.
 package ctl

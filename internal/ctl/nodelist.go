@@ -35,7 +35,7 @@ func listNodes(ctx context.Context, c *control, in *invocation) error {
 	if page, isTerminal := c.terminalPage(); isTerminal {
 		page.Table("", withManagedColumn(nodeRows(nodes, ops.FormatSize), nodes))
 	} else {
-		c.printColumns(nodeRows(nodes, formatSize)) // Each cell before the note is one word.
+		c.printColumns(nodeRows(nodes, ops.FormatShortSize)) // Each cell before the note is one word.
 	}
 	return nil
 }

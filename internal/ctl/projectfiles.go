@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/scaffold"
+	"github.com/supvisors/supvisors/internal/ctl/upload"
 )
 
 // These limits keep the search for overlays fast in a large project.
@@ -78,7 +79,7 @@ func readAppContext(path string) (app string, context ini.Value) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // Opening a named pipe would block.
 		return "", context
 	}
-	layer, _, err := readAppLayer(path)
+	layer, _, err := upload.ReadAppLayer(path)
 	if err != nil {
 		return "", context
 	}

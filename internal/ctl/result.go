@@ -17,7 +17,7 @@ func fetch[T any](ctx context.Context, c *control, method string, args ...any) (
 // the output has the members of a newer daemon, and none that an older one lacks.
 func fetchRaw[T any](ctx context.Context, c *control, method string, args ...any) (result T, raw any, err error) {
 	err = c.call(ctx, method, &raw, args...)
-	raw, err = c.sentApp.relocateResponse(raw, err)
+	raw, err = c.sentApp.RelocateResponse(raw, err)
 	if err != nil {
 		return result, nil, err
 	}

@@ -113,7 +113,7 @@ func (r statusRow) cells() []string {
 	if r.PID > 0 {
 		pid = strconv.Itoa(r.PID)
 		cpu = fmt.Sprintf("%.1f%%", r.CPU)
-		memory = formatSize(r.Memory)
+		memory = ops.FormatShortSize(r.Memory)
 		description = strings.TrimPrefix(description, fmt.Sprintf("pid %d, ", r.PID))
 	}
 	if r.Flapping {

@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -115,17 +114,4 @@ func (c *control) printText(text string) error {
 	}
 	c.printf("%s", text)
 	return nil
-}
-
-// formatSize formats a number of bytes with a binary unit, such as "1.5M".
-func formatSize(bytes float64) string {
-	units := "BKMGT"
-	i := 0
-	for ; bytes >= 1024 && i < len(units)-1; i++ {
-		bytes /= 1024
-	}
-	if i == 0 || bytes >= 10 {
-		return fmt.Sprintf("%.0f%c", bytes, units[i])
-	}
-	return fmt.Sprintf("%.1f%c", bytes, units[i])
 }

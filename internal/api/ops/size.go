@@ -14,3 +14,16 @@ func FormatSize(bytes float64) string {
 	}
 	return fmt.Sprintf("%.0f KB", bytes/(1<<10))
 }
+
+// FormatShortSize is like FormatSize, but the result is one word, such as "1.5M" or "42B".
+func FormatShortSize(bytes float64) string {
+	units := "BKMGT"
+	i := 0
+	for ; bytes >= 1024 && i < len(units)-1; i++ {
+		bytes /= 1024
+	}
+	if i == 0 || bytes >= 10 {
+		return fmt.Sprintf("%.0f%c", bytes, units[i])
+	}
+	return fmt.Sprintf("%.1f%c", bytes, units[i])
+}

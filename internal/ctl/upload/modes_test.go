@@ -1,6 +1,7 @@
-package ctl
+package upload
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -30,8 +31,14 @@ func TestDroppedModes(t *testing.T) {
 		"no production":     {base: shop + "environment=DEBUG=true,NODE_ENV=test,A=production\n" + web, overlay: staging},
 	} {
 		t.Run(name, func(t *testing.T) {
-			enterFolder(t, map[string]string{"a.conf": tt.base, "b.conf": tt.overlay, "live.env": "RAILS_ENV=production\n"})
-			app, err := readAppFile([]string{"a.conf", "b.conf"}, ".")
+			t.Chdir(t.TempDir())
+			files := map[string]string{"a.conf": tt.base, "b.conf": tt.overlay, "live.env": "RAILS_ENV=production\n"}
+			for name, text := range files {
+				if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			app, err := ReadAppFile([]string{"a.conf", "b.conf"}, ".")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,4 +1,4 @@
-package ctl
+package upload
 
 import (
 	"fmt"
@@ -21,7 +21,7 @@ func refuseLFSPointers(pointers []string, alternative string) error {
 
 // warnOfEmptySubmodules warns about submodules that are not checked out. The uploaded version lacks their files,
 // although Git reports no uncommitted changes.
-func (u *upload) warnOfEmptySubmodules(names []string) {
+func (u *Upload) warnOfEmptySubmodules(names []string) {
 	if len(names) > 0 {
 		u.warnf("the version lacks the files of these empty submodules: %s; run git submodule update --init --recursive",
 			listPaths(names))
@@ -29,7 +29,7 @@ func (u *upload) warnOfEmptySubmodules(names []string) {
 }
 
 // warnOfMissingFiles warns about committed paths that are not on disk, unless exclude would leave them out anyway.
-func (u *upload) warnOfMissingFiles(names []string, exclude gitignore.Patterns) {
+func (u *Upload) warnOfMissingFiles(names []string, exclude gitignore.Patterns) {
 	names = slices.DeleteFunc(names, func(name string) bool { return excludesPathOrParent(exclude, name) })
 	if len(names) > 0 {
 		u.warnf("the version lacks these committed files, which are not in the checkout: %s; restore them or commit "+

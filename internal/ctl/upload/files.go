@@ -1,4 +1,4 @@
-package ctl
+package upload
 
 import (
 	"bytes"
@@ -18,14 +18,14 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
-func (u *upload) warnf(format string, args ...any) {
-	u.warnings = append(u.warnings, fmt.Sprintf(format, args...))
+func (u *Upload) warnf(format string, args ...any) {
+	u.Warnings = append(u.Warnings, fmt.Sprintf(format, args...))
 }
 
 // selectAppFiles lists the files of the folder that the options exclude and gitignore keep, except the app file. It
 // undoes Git's conversions, also in app. It records warnings even if it fails, because they often explain the failure.
-func (u *upload) selectAppFiles(
-	ctx context.Context, app *appFile, exclude gitignore.Patterns,
+func (u *Upload) selectAppFiles(
+	ctx context.Context, app *AppFile, exclude gitignore.Patterns,
 ) (*archive.Folder, error) {
 	appFile, header := app.file, app.AppHeader
 	for _, problem := range header.ExcludeWarnings {
@@ -47,7 +47,7 @@ func (u *upload) selectAppFiles(
 		case isExcluded && tree.Listing.IsIgnoredByUser(name):
 			ignoredByUser = append(ignoredByUser, name)
 		case isExcluded:
-			u.ignored.add(u.folder, name, isDir)
+			u.Ignored.add(u.folder, name, isDir)
 		case !isDir:
 			files = append(files, name)
 		case slices.Contains(repository.EmptySubmodules, name):
@@ -69,12 +69,12 @@ func (u *upload) selectAppFiles(
 	}
 	u.warnOfEmptySubmodules(emptySubmodules)
 	u.warnOfMissingFiles(repository.FindMissing(), exclude)
-	u.warnings = append(u.warnings, scaffold.CheckPHPServer(u.folder, files, appFile.Content)...)
+	u.Warnings = append(u.Warnings, scaffold.CheckPHPServer(u.folder, files, appFile.Content)...)
 	switch header.Gitignore {
 	case config.WarnOfIgnored:
 		u.warnOfLocalFiles(files, tree, appFile, header.Name)
 	case config.SkipIgnored:
-		u.warnings = append(u.warnings, tree.Warnings...)
+		u.Warnings = append(u.Warnings, tree.Warnings...)
 		if repository.GitErr != nil && ctx.Err() == nil {
 			u.warnf("Git cannot list the files, so committed files that .gitignore matches are left out, and your "+
 				"global Git settings do not apply: %v", repository.GitErr)
@@ -103,7 +103,7 @@ func (u *upload) selectAppFiles(
 }
 
 // findConversions asks Git how the checkout differs from what it would store. A failure is only a warning.
-func (u *upload) findConversions(ctx context.Context, repository gitrepo.Files) map[string]archive.Conversion {
+func (u *Upload) findConversions(ctx context.Context, repository gitrepo.Files) map[string]archive.Conversion {
 	conversions, err := repository.FindConversions(ctx)
 	if err != nil && ctx.Err() == nil {
 		u.warnf("files may be uploaded with Windows line ends, and links as text files, because Git cannot say how it "+
@@ -113,7 +113,7 @@ func (u *upload) findConversions(ctx context.Context, repository gitrepo.Files) 
 }
 
 // warnOfLocalFiles names the uploaded files that probably belong only on the user's machine.
-func (u *upload) warnOfLocalFiles(files []string, tree *gitignore.Tree, appFile archive.File, app string) {
+func (u *Upload) warnOfLocalFiles(files []string, tree *gitignore.Tree, appFile archive.File, app string) {
 	const envFile = ".env"
 	var ignored []string
 	for _, name := range files {
@@ -149,7 +149,7 @@ func listPaths(paths []string) string {
 }
 
 // warnOfFolderOptions names the options that an archive makes ineffective.
-func (u *upload) warnOfFolderOptions(header config.AppHeader) {
+func (u *Upload) warnOfFolderOptions(header config.AppHeader) {
 	const format = "%s has no effect on an archive, whose files are all deployed: " +
 		"leave the files out when you pack it, or deploy the folder"
 	if len(header.Exclude) > 0 {
