@@ -38,15 +38,15 @@ type versionCommand struct {
 }
 
 // newCommand returns the command of an option. app is nil for a release.
-func (r *versionStore) newCommand(section config.Release, app *config.App, option, line string) versionCommand {
+func (s *versionStore) newCommand(section config.Release, app *config.App, option, line string) versionCommand {
 	return versionCommand{
 		section:  section,
 		app:      app,
 		option:   option,
 		line:     line,
-		subject:  r.subject(section.Name),
-		logsPath: r.path(section.Name, logsFolder),
-		records:  r.records(section.Name),
+		subject:  s.subject(section.Name),
+		logsPath: s.path(section.Name, logsFolder),
+		records:  s.records(section.Name),
 	}
 }
 

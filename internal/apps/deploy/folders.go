@@ -13,29 +13,29 @@ import (
 )
 
 // isPrepared reports whether the disk has a version, ready for use.
-func (r *versionStore) isPrepared(dir appdir.Dir, h rollout.Inventory, v rollout.Version) bool {
+func (s *versionStore) isPrepared(dir appdir.Dir, h rollout.Inventory, v rollout.Version) bool {
 	isOnTrial := h.Trial != nil && h.Trial.Version.Is(v) && dir.IsLinked(appdir.FolderOf(v.Number))
 	return (isOnTrial || h.Committed.Is(v) || slices.ContainsFunc(h.Retained, v.Is)) && dir.IsComplete(v.Number)
 }
 
 // buildFolder unpacks a release and runs its prepare command. After a failure, it restores the previous
 // folders.
-func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
+func (s *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
 	v := t.Version
 	dir.IsRebuilding = t.Inventory.Committed.Is(v) || slices.ContainsFunc(t.Inventory.Retained, v.Is)
-	movedTo, err := r.freeNumber(dir, t.Inventory, v.Number)
+	movedTo, err := s.freeNumber(dir, t.Inventory, v.Number)
 	if err != nil {
 		return err
 	}
-	err = r.local.State.Claim()
+	err = s.local.State.Claim()
 	if err == nil {
 		err = dir.Records.MarkIncomplete(v.Number)
 	}
 	if err == nil {
-		err = r.unpack(ctx, dir, t)
+		err = s.unpack(ctx, dir, t)
 	}
 	if err == nil {
-		err = r.linkAndPrepare(ctx, dir, v)
+		err = s.linkAndPrepare(ctx, dir, v)
 	}
 	if err == nil {
 		err = dir.Seal(ctx, v.Number)
@@ -44,10 +44,10 @@ func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollou
 		if !isDiskError(err) { // The status of a command does not say that the disk is full, and the cleanup makes room.
 			err = errors.Join(err, probeDisks(probeBytes, filepath.Join(dir.Path, appdir.VersionsFolder)))
 		}
-		return errors.Join(err, r.discardFolder(dir, t, movedTo))
+		return errors.Join(err, s.discardFolder(dir, t, movedTo))
 	}
 	if appdir.IsOfUnknownOrigin(movedTo) {
-		r.local.Log.Warn(fmt.Sprintf("%s/%s was unknown to this node and was moved to %s: "+
+		s.local.Log.Warn(fmt.Sprintf("%s/%s was unknown to this node and was moved to %s: "+
 			"remove it if you do not need it",
 			dir.Path, appdir.FolderOf(v.Number), movedTo))
 	}
@@ -55,23 +55,23 @@ func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollou
 }
 
 // linkAndPrepare links the shared paths of an unpacked version, and runs its prepare command.
-func (r *versionStore) linkAndPrepare(ctx context.Context, dir appdir.Dir, v rollout.Version) error {
-	end := r.owner.observeBuild(ctx, dir)
+func (s *versionStore) linkAndPrepare(ctx context.Context, dir appdir.Dir, v rollout.Version) error {
+	end := s.owner.observeBuild(ctx, dir)
 	defer end()
-	s := appdir.Switch{Dir: dir, From: r.owner.findUsage(dir), To: v.Number}
-	if err := s.Stage(r.local.ctx); err != nil {
+	sw := appdir.Switch{Dir: dir, From: s.owner.findUsage(dir), To: v.Number}
+	if err := sw.Stage(s.local.ctx); err != nil {
 		return err
 	}
-	return r.commands.runCommand(ctx, r.newCommand(dir.Release, dir.App, prepareOption, dir.Prepare), v)
+	return s.commands.runCommand(ctx, s.newCommand(dir.Release, dir.App, prepareOption, dir.Prepare), v)
 }
 
 // discardFolder cleans up after a failed buildFolder. It keeps the archive of a retained release for the next
 // attempt.
-func (r *versionStore) discardFolder(dir appdir.Dir, t rollout.Task, movedTo string) error {
+func (s *versionStore) discardFolder(dir appdir.Dir, t rollout.Task, movedTo string) error {
 	name, v := dir.Name, t.Version
-	err := dir.RemoveFolder(r.local.ctx, appdir.FolderOf(v.Number))
+	err := dir.RemoveFolder(s.local.ctx, appdir.FolderOf(v.Number))
 	if err == nil && !slices.ContainsFunc(t.Inventory.Retained, v.Is) {
-		err = disk.Remove(r.archivePath(name, v.Number))
+		err = disk.Remove(s.archivePath(name, v.Number))
 	}
 	if err == nil { // The marker must not apply to the folder that returns, which may have written files.
 		err = dir.Records.ClearIncomplete(v.Number)
@@ -79,31 +79,31 @@ func (r *versionStore) discardFolder(dir appdir.Dir, t rollout.Task, movedTo str
 	if err != nil || movedTo == "" {
 		return err
 	}
-	return r.renameFolder(dir, movedTo, appdir.FolderOf(v.Number))
+	return s.renameFolder(dir, movedTo, appdir.FolderOf(v.Number))
 }
 
 // freeNumber removes or renames the existing folder with a release number, and returns the new name if it
 // renamed the folder. It renames a folder that is in use or that this daemon did not create, for example after
 // a backup was restored or the node changed clusters.
-func (r *versionStore) freeNumber(dir appdir.Dir, h rollout.Inventory, number int) (movedTo string, err error) {
+func (s *versionStore) freeNumber(dir appdir.Dir, h rollout.Inventory, number int) (movedTo string, err error) {
 	name, folder := dir.Name, appdir.FolderOf(number)
 	dir.App = nil // The disposable option of a version that may still fail must not delete anything.
 	if !dir.IsComplete(number) {
-		return "", dir.RemoveFolder(r.local.ctx, folder)
+		return "", dir.RemoveFolder(s.local.ctx, folder)
 	}
-	isOwn := slices.Contains(r.ownedNumbers(name, h), number)
-	if isOwn && !dir.IsLinked(folder) && len(r.findHolders(dir)[folder]) == 0 {
-		return "", dir.RemoveFolder(r.local.ctx, folder)
+	isOwn := slices.Contains(s.ownedNumbers(name, h), number)
+	if isOwn && !dir.IsLinked(folder) && len(s.findHolders(dir)[folder]) == 0 {
+		return "", dir.RemoveFolder(s.local.ctx, folder)
 	}
 	movedTo = appdir.VacatedName(number, isOwn)
-	return movedTo, r.renameFolder(dir, folder, movedTo)
+	return movedTo, s.renameFolder(dir, folder, movedTo)
 }
 
 // renameFolder renames the folder of a release, and updates the symlink and the state files that refer to it.
-func (r *versionStore) renameFolder(dir appdir.Dir, from, to string) error {
+func (s *versionStore) renameFolder(dir appdir.Dir, from, to string) error {
 	err := dir.RenameFolder(from, to)
 	if !dir.Exists(from) {
-		r.renameHeldFolder(dir.Name, from, to)
+		s.renameHeldFolder(dir.Name, from, to)
 	}
 	return err
 }

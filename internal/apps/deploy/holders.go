@@ -44,43 +44,43 @@ func withoutDelays(list []holder) []holder {
 
 // loadHolders reads the list of processes that use old release folders, as saved before a restart or an
 // upgrade.
-func (r *versionStore) loadHolders(name string) {
+func (s *versionStore) loadHolders(name string) {
 	var list []holder
-	data, _ := os.ReadFile(r.path(name, holdersFile)) // A missing file means that no process uses an old folder.
+	data, _ := os.ReadFile(s.path(name, holdersFile)) // A missing file means that no process uses an old folder.
 	if json.Unmarshal(data, &list) == nil {
-		r.holders.Store(name, list)
+		s.holders.Store(name, list)
 	}
 }
 
 // recordedHolders returns a copy of the list of processes that use old folders of a release. Some of them may
 // have exited.
-func (r *versionStore) recordedHolders(name string) []holder {
-	value, _ := r.holders.Load(name)
+func (s *versionStore) recordedHolders(name string) []holder {
+	value, _ := s.holders.Load(name)
 	list, _ := value.([]holder)
 	return slices.Clone(list)
 }
 
 // saveHolders replaces the list of processes that use old folders of a release. Only the running task of that
 // release may call it.
-func (r *versionStore) saveHolders(name string, list []holder) {
-	if slices.Equal(list, r.recordedHolders(name)) {
+func (s *versionStore) saveHolders(name string, list []holder) {
+	if slices.Equal(list, s.recordedHolders(name)) {
 		return
 	}
-	r.holders.Store(name, list)
+	s.holders.Store(name, list)
 	data, err := json.Marshal(list)
 	if err == nil {
-		err = disk.Replace(r.path(name, holdersFile), data, 0o600)
+		err = disk.Replace(s.path(name, holdersFile), data, 0o600)
 	}
 	if err != nil {
-		r.local.Log.Warn("cannot store which processes run from earlier releases of "+name, "error", err)
+		s.local.Log.Warn("cannot store which processes run from earlier releases of "+name, "error", err)
 	}
 }
 
 // withNewHolders returns the recorded holders that are still alive, plus the processes that were started from
 // folder. It is called just before the "current" symlink moves away from that folder.
-func (r *versionStore) withNewHolders(dir appdir.Dir, folder string) []holder {
-	list := slices.DeleteFunc(r.recordedHolders(dir.Name), holder.hasEnded)
-	for _, p := range r.local.Supervisor.Processes() {
+func (s *versionStore) withNewHolders(dir appdir.Dir, folder string) []holder {
+	list := slices.DeleteFunc(s.recordedHolders(dir.Name), holder.hasEnded)
+	for _, p := range s.local.Supervisor.Processes() {
 		usesPath := strings.Contains(p.Spec.Command+" "+p.Spec.Directory, dir.Path+"/"+appdir.CurrentLink)
 		if p.Info.PID == 0 || !usesPath && !dir.Restarts(p.Spec) {
 			continue
@@ -94,26 +94,26 @@ func (r *versionStore) withNewHolders(dir appdir.Dir, folder string) []holder {
 	return list
 }
 
-func (r *versionStore) renameHeldFolder(name, from, to string) {
-	list := r.recordedHolders(name)
+func (s *versionStore) renameHeldFolder(name, from, to string) {
+	list := s.recordedHolders(name)
 	for i := range list {
 		if list[i].Folder == from {
 			list[i].Folder = to
 		}
 	}
-	r.saveHolders(name, list)
+	s.saveHolders(name, list)
 }
 
 // findHolders returns the live processes that use each release folder. Besides the recorded processes, it finds
 // the daemon's descendants whose working directory or executable is in a folder, such as the orphan of a job.
-func (r *versionStore) findHolders(dir appdir.Dir) map[string][]holder {
+func (s *versionStore) findHolders(dir appdir.Dir) map[string][]holder {
 	all := map[string][]holder{}
 	add := func(h holder) {
 		if !slices.ContainsFunc(all[h.Folder], h.isSameProcess) {
 			all[h.Folder] = append(all[h.Folder], h)
 		}
 	}
-	for _, h := range slices.DeleteFunc(r.recordedHolders(dir.Name), holder.hasEnded) {
+	for _, h := range slices.DeleteFunc(s.recordedHolders(dir.Name), holder.hasEnded) {
 		add(h)
 	}
 	parent, err := filepath.EvalSymlinks(filepath.Join(dir.Path, appdir.VersionsFolder))
@@ -133,16 +133,16 @@ func (r *versionStore) findHolders(dir appdir.Dir) map[string][]holder {
 }
 
 // findReleased returns the subjects that have an old folder whose last process has exited.
-func (r *versionStore) findReleased() (subjects []rollout.Subject) {
-	for key := range r.holders.Range {
+func (s *versionStore) findReleased() (subjects []rollout.Subject) {
+	for key := range s.holders.Range {
 		name, isHeld := key.(string), map[string]bool{}
-		for _, h := range r.recordedHolders(name) {
+		for _, h := range s.recordedHolders(name) {
 			if h.DelaysRemoval {
 				isHeld[h.Folder] = isHeld[h.Folder] || !h.hasEnded()
 			}
 		}
-		subject := r.subject(name)
-		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.rollouts.subjectSkipReason(subject) == "" {
+		subject := s.subject(name)
+		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && s.rollouts.subjectSkipReason(subject) == "" {
 			subjects = append(subjects, subject)
 		}
 	}
@@ -151,8 +151,8 @@ func (r *versionStore) findReleased() (subjects []rollout.Subject) {
 
 // addRuns adds the processes of an app to the holders of their folders, whatever their working directories are. The
 // oldest of several parallel runs also holds the later versions, on which the others may have begun.
-func (r *versionStore) addRuns(holders map[string][]holder, app string, folders []string) {
-	for _, p := range r.local.Supervisor.Processes() {
+func (s *versionStore) addRuns(holders map[string][]holder, app string, folders []string) {
+	for _, p := range s.local.Supervisor.Processes() {
 		if !p.Spec.IsInApp() || p.Spec.App.Name != app || p.Info.PID == 0 {
 			continue
 		}

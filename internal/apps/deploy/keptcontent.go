@@ -41,8 +41,8 @@ func (r *releases) selectKept(name string, h rollout.Inventory, offered []rollou
 
 func (r *releases) hasKept(name string, v rollout.Version) bool { return r.hasArchive(name, v) }
 
-func (r *versionStore) fetchKept(ctx context.Context, name string, v rollout.Version) error {
-	file, err := r.storeArchive(ctx, name, v, "", "")
+func (s *versionStore) fetchKept(ctx context.Context, name string, v rollout.Version) error {
+	file, err := s.storeArchive(ctx, name, v, "", "")
 	if err != nil {
 		return err
 	}

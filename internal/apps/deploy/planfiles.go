@@ -49,9 +49,9 @@ func changesCode(changes ops.FileChanges) bool {
 }
 
 // fetchTemporaryCopy gets an intact archive of a version from any node. The caller must close its file.
-func (r *versionStore) fetchTemporaryCopy(ctx context.Context, name string, v rollout.Version) (u *upload, err error) {
-	err = r.fetcher.fetch(ctx, r.subject(name), v.Sum, "", func(from io.Reader) (err error) {
-		u, err = r.writeUpload(func(to io.Writer) error {
+func (s *versionStore) fetchTemporaryCopy(ctx context.Context, name string, v rollout.Version) (u *upload, err error) {
+	err = s.fetcher.fetch(ctx, s.subject(name), v.Sum, "", func(from io.Reader) (err error) {
+		u, err = s.writeUpload(func(to io.Writer) error {
 			_, err := io.Copy(to, io.LimitReader(from, v.Size))
 			return err
 		})

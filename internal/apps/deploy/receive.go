@@ -28,14 +28,14 @@ var errUnnamedFile = errors.New(
 
 // receive stores a client's upload in the state folder. It rejects an archive that the nodes could not unpack,
 // so that no release number is wasted on it. Its errors are faults.
-func (r *versionStore) receive(
+func (s *versionStore) receive(
 	ctx context.Context, name string, q uploadQuery, body *uploadBody, limit int64,
 ) (*upload, error) {
-	sent, err := r.receiveFile(ctx, name, q, body, limit)
+	sent, err := s.receiveFile(ctx, name, q, body, limit)
 	if err != nil {
 		return nil, err
 	}
-	u, err := r.makeArchive(ctx, sent, q.file, limit)
+	u, err := s.makeArchive(ctx, sent, q.file, limit)
 	if u != sent {
 		sent.file.Close()
 	}
@@ -50,12 +50,12 @@ func (r *versionStore) receive(
 
 // receiveFile stores a file of up to limit bytes, which a client sends whole or as a delta, in the state folder. Its
 // errors are faults.
-func (r *versionStore) receiveFile(
+func (s *versionStore) receiveFile(
 	ctx context.Context, name string, q uploadQuery, body *uploadBody, limit int64,
 ) (*upload, error) {
-	sent, err := r.writeUpload(func(w io.Writer) error {
+	sent, err := s.writeUpload(func(w io.Writer) error {
 		if q.base != "" {
-			return r.rebuildUpload(ctx, w, name, q.base, body, limit)
+			return s.rebuildUpload(ctx, w, name, q.base, body, limit)
 		}
 		size, err := io.Copy(w, io.LimitReader(body, limit+1))
 		if size > limit {
@@ -77,7 +77,7 @@ func (r *versionStore) receiveFile(
 
 // makeArchive returns sent if that is a valid archive, and wraps a single file in a new tar archive. The nodes
 // thus receive only archives, and an older daemon, which would unzip a jar file, ends up with the same files.
-func (r *versionStore) makeArchive(ctx context.Context, sent *upload, name string, limit int64) (*upload, error) {
+func (s *versionStore) makeArchive(ctx context.Context, sent *upload, name string, limit int64) (*upload, error) {
 	isSingle, err := archive.IsSingleFile(ctx, sent.file, name)
 	switch {
 	case err != nil:
@@ -90,7 +90,7 @@ func (r *versionStore) makeArchive(ctx context.Context, sent *upload, name strin
 	case name == unnamedFile:
 		return nil, errUnnamedFile
 	}
-	wrapped, err := r.writeUpload(func(w io.Writer) error { return archive.Wrap(ctx, w, sent.file, name, limit) })
+	wrapped, err := s.writeUpload(func(w io.Writer) error { return archive.Wrap(ctx, w, sent.file, name, limit) })
 	if err != nil {
 		return nil, err
 	}
@@ -103,11 +103,11 @@ func (r *versionStore) makeArchive(ctx context.Context, sent *upload, name strin
 }
 
 // writeUpload returns a new upload with the content that write produces.
-func (r *versionStore) writeUpload(write func(io.Writer) error) (*upload, error) {
-	if err := r.local.State.Claim(); err != nil {
+func (s *versionStore) writeUpload(write func(io.Writer) error) (*upload, error) {
+	if err := s.local.State.Claim(); err != nil {
 		return nil, err
 	}
-	to, err := newSpool(r.local.State.Path(""))
+	to, err := newSpool(s.local.State.Path(""))
 	if err != nil {
 		return nil, err
 	}

@@ -51,22 +51,22 @@ func (all *arrivals) begin(subject rollout.Subject, v rollout.Version) (end func
 }
 
 // storeAndRelay stores the archive of a task's version, makes it available to other nodes, and returns the open file.
-func (r *versionStore) storeAndRelay(ctx context.Context, t rollout.Task) (*os.File, error) {
+func (s *versionStore) storeAndRelay(ctx context.Context, t rollout.Task) (*os.File, error) {
 	id := contentID{subject: t.Rollout.Subject, sum: t.Version.Sum}
-	end := r.fetcher.arrivals.begin(id.subject, t.Version)
+	end := s.fetcher.arrivals.begin(id.subject, t.Version)
 	source, relay := t.Rollout.Source, ""
-	up := r.peers.members(r.peers.view()).up
+	up := s.peers.members(s.peers.view()).up
 	switch {
 	case t.Version.Size < minRelayedBytes:
 	case t.Action == rollout.Prepare:
-		parent := chooseRelay(t.Rollout.Request, r.local.NodeName)
-		if slices.Contains(up, parent) && r.peers.contentClient().awaitRelay(ctx, parent, id) {
+		parent := chooseRelay(t.Rollout.Request, s.local.NodeName)
+		if slices.Contains(up, parent) && s.peers.contentClient().awaitRelay(ctx, parent, id) {
 			relay = parent
 		}
 	case slices.Contains(up, source):
 		source = "" // The other nodes have the version by now, so a random one is as good.
 	}
-	file, err := r.storeArchive(ctx, id.subject.Name(), t.Version, source, relay)
+	file, err := s.storeArchive(ctx, id.subject.Name(), t.Version, source, relay)
 	end(err)
 	return file, err
 }

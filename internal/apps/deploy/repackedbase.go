@@ -24,10 +24,10 @@ func isPackedFile(file io.ReaderAt) bool {
 
 // repackBase returns a repacked copy of a kept archive in an unlinked file, which the caller must close. The copy may
 // take a quarter of the free space, because the new version needs room too.
-func (r *versionStore) repackBase(ctx context.Context, kept *os.File) (*os.File, error) {
+func (s *versionStore) repackBase(ctx context.Context, kept *os.File) (*os.File, error) {
 	ctx, cancel := context.WithTimeout(ctx, repackTimeout)
 	defer cancel()
-	folder := r.local.State.Path("")
+	folder := s.local.State.Path("")
 	file, err := createUnlinked(folder)
 	if err != nil {
 		return nil, err

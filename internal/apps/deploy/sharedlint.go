@@ -16,8 +16,8 @@ import (
 
 // findAbsentShared returns the shared paths without a final slash that are neither in shared/ nor in the version in
 // use. A name such as db.sqlite3 is evidently a file, and counts only after a version has had the chance to create it.
-func (r *versionStore) findAbsentShared(section config.Release) (absent []string) {
-	dir, err := r.openDir(section)
+func (s *versionStore) findAbsentShared(section config.Release) (absent []string) {
+	dir, err := s.openDir(section)
 	hasPath := err == nil
 	if hasPath {
 		defer dir.Close()

@@ -11,12 +11,12 @@ import (
 )
 
 // unpack fetches the archive into the state folder, and makes the folder of the release.
-func (r *versionStore) unpack(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
+func (s *versionStore) unpack(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
 	v := t.Version
 	if v.Size > dir.MaxBytes {
 		return tooLarge(v.File, dir.MaxBytes)
 	}
-	file, err := r.storeAndRelay(ctx, t)
+	file, err := s.storeAndRelay(ctx, t)
 	if err != nil {
 		return fmt.Errorf("%s: %w", v.File, err)
 	}

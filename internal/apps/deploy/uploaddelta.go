@@ -72,8 +72,8 @@ func (p *Part) authorizeSignature(ctx context.Context, kind, name string) error 
 
 // listUploadBases returns the versions to which a client's delta may refer, newest first. Unlike openAnyContent, it
 // never finds an archive of another app or release, whose files the client could then copy.
-func (r *versionStore) listUploadBases(name string) []rollout.Version {
-	h := r.rollouts.snapshot().Inventories[r.subject(name)]
+func (s *versionStore) listUploadBases(name string) []rollout.Version {
+	h := s.rollouts.snapshot().Inventories[s.subject(name)]
 	versions := append([]rollout.Version{h.InUse()}, h.Retained...)
 	slices.SortFunc(versions, func(a, b rollout.Version) int { return b.Number - a.Number })
 	return slices.DeleteFunc(versions, func(v rollout.Version) bool { return v.Number == 0 })
@@ -86,20 +86,20 @@ func repackedBaseID(v rollout.Version) string {
 }
 
 // openUploadBase reads the kept archive or the repacked copy that has the given ID. The caller must close the file.
-func (r *versionStore) openUploadBase(ctx context.Context, name, id string) (*delta.Base, *os.File, error) {
-	for _, v := range r.listUploadBases(name) {
+func (s *versionStore) openUploadBase(ctx context.Context, name, id string) (*delta.Base, *os.File, error) {
+	for _, v := range s.listUploadBases(name) {
 		if id != v.Sum && id != repackedBaseID(v) {
 			continue
 		}
-		file, err := os.Open(r.archivePath(name, v.Number))
+		file, err := os.Open(s.archivePath(name, v.Number))
 		if err != nil {
 			continue // Another version may have the same archive.
 		}
 		if id != v.Sum {
 			kept := file
-			file = r.repacked.take(id)
+			file = s.repacked.take(id)
 			if file == nil {
-				file, err = r.repackBase(ctx, kept)
+				file, err = s.repackBase(ctx, kept)
 			}
 			kept.Close()
 			if err != nil {
@@ -115,21 +115,21 @@ func (r *versionStore) openUploadBase(ctx context.Context, name, id string) (*de
 }
 
 // readNewestSignature returns the ID and the signature of the base that suits an upload.
-func (r *versionStore) readNewestSignature(ctx context.Context, name string, isUploadPacked bool) (string, []byte) {
-	for _, v := range r.listUploadBases(name) {
+func (s *versionStore) readNewestSignature(ctx context.Context, name string, isUploadPacked bool) (string, []byte) {
+	for _, v := range s.listUploadBases(name) {
 		ids := []string{v.Sum}
-		if isUploadPacked && !r.hasPackedArchive(name, v) {
+		if isUploadPacked && !s.hasPackedArchive(name, v) {
 			ids = []string{repackedBaseID(v), v.Sum}
 		}
 		for _, id := range ids {
-			base, file, err := r.openUploadBase(ctx, name, id)
+			base, file, err := s.openUploadBase(ctx, name, id)
 			switch {
 			case err != nil:
 				continue
 			case id == v.Sum:
 				file.Close()
 			default:
-				r.repacked.keep(id, file)
+				s.repacked.keep(id, file)
 			}
 			return id, base.Signature()
 		}
@@ -137,8 +137,8 @@ func (r *versionStore) readNewestSignature(ctx context.Context, name string, isU
 	return ops.NoBase, nil
 }
 
-func (r *versionStore) hasPackedArchive(name string, v rollout.Version) bool {
-	file, err := os.Open(r.archivePath(name, v.Number))
+func (s *versionStore) hasPackedArchive(name string, v rollout.Version) bool {
+	file, err := os.Open(s.archivePath(name, v.Number))
 	if err != nil {
 		return false
 	}
@@ -147,10 +147,10 @@ func (r *versionStore) hasPackedArchive(name string, v rollout.Version) bool {
 }
 
 // rebuildUpload writes the file that the delta in body describes.
-func (r *versionStore) rebuildUpload(
+func (s *versionStore) rebuildUpload(
 	ctx context.Context, to io.Writer, name, baseID string, body *uploadBody, limit int64,
 ) error {
-	base, file, err := r.openUploadBase(ctx, name, baseID)
+	base, file, err := s.openUploadBase(ctx, name, baseID)
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (r *releases) inspect(name string, v rollout.Version) diskDifference {
 	return r.inspectFolder(dir, v)
 }
 
-func (r *versionStore) inspectFolder(dir appdir.Dir, v rollout.Version) diskDifference {
+func (s *versionStore) inspectFolder(dir appdir.Dir, v rollout.Version) diskDifference {
 	name := dir.Name
 	link := dir.Path + "/" + appdir.CurrentLink
 	folder := appdir.FolderOf(v.Number)
@@ -156,56 +156,56 @@ func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f diskD
 
 // restoreArchives fetches the archives of the releases in use that the node lacks, as after a restored backup. Programs
 // do not need them, but later nodes and repairs do. It reports whether it should be called again.
-func (r *versionStore) restoreArchives() (isIncomplete bool) {
-	if !r.peers.canHavePeers() {
+func (s *versionStore) restoreArchives() (isIncomplete bool) {
+	if !s.peers.canHavePeers() {
 		return false
 	}
-	for subject, h := range r.rollouts.snapshot().Inventories {
+	for subject, h := range s.rollouts.snapshot().Inventories {
 		name, v := subject.Name(), h.Committed
-		if subject.Kind() != r.kind {
+		if subject.Kind() != s.kind {
 			continue
 		}
-		if !r.lacksCurrentArchive(name, h) {
-			r.unavailable.Delete(name)
+		if !s.lacksCurrentArchive(name, h) {
+			s.unavailable.Delete(name)
 			continue
 		}
 		isIncomplete = true
-		now := r.rollouts.snapshot()
+		now := s.rollouts.snapshot()
 		rolledOut := rolloutFor(now.Rollouts, subject)
 		if !now.isReady || h.Repair || !rolledOut.Complete().Is(v) {
 			continue // The Adopt task will fetch the archive.
 		}
-		file, err := r.storeArchive(r.local.ctx, name, v, "", "")
+		file, err := s.storeArchive(s.local.ctx, name, v, "", "")
 		if err != nil {
-			if before, _ := r.unavailable.Swap(name, v.Sum); before != v.Sum && r.local.ctx.Err() == nil {
-				r.local.Log.Info("the node cannot restore the archive of "+subject.Title(v), "error", err)
+			if before, _ := s.unavailable.Swap(name, v.Sum); before != v.Sum && s.local.ctx.Err() == nil {
+				s.local.Log.Info("the node cannot restore the archive of "+subject.Title(v), "error", err)
 			}
 			continue
 		}
 		file.Close()
-		r.unavailable.Delete(name)
-		r.local.Log.Info("the node has restored the archive of " + subject.Title(v))
+		s.unavailable.Delete(name)
+		s.local.Log.Info("the node has restored the archive of " + subject.Title(v))
 	}
 	return isIncomplete
 }
 
 // lacksCurrentArchive reports whether this node should keep the archive of its committed version, but has no file of
 // the right size.
-func (r *versionStore) lacksCurrentArchive(name string, h rollout.Inventory) bool {
-	if r.owner.codePath(name) == "" {
+func (s *versionStore) lacksCurrentArchive(name string, h rollout.Inventory) bool {
+	if s.owner.codePath(name) == "" {
 		return false
 	}
-	return r.rollouts.subjectSkipReason(r.subject(name)) == "" && slices.ContainsFunc(h.Retained, h.Committed.Is) &&
-		!r.hasArchive(name, h.Committed)
+	return s.rollouts.subjectSkipReason(s.subject(name)) == "" && slices.ContainsFunc(h.Retained, h.Committed.Is) &&
+		!s.hasArchive(name, h.Committed)
 }
 
 // hasLostArchive reports whether this node lacks the archive of the version in use, and cannot get it from another
 // node. It returns false during a roll-out, a catch-up or a repair.
-func (r *versionStore) hasLostArchive(last rollout.Rollout, h rollout.Inventory) bool {
-	if last.Subject.Kind() != r.kind || h.Committed.Number == 0 || !last.IsSettled(h) {
+func (s *versionStore) hasLostArchive(last rollout.Rollout, h rollout.Inventory) bool {
+	if last.Subject.Kind() != s.kind || h.Committed.Number == 0 || !last.IsSettled(h) {
 		return false
 	}
 	name := last.Subject.Name()
-	sum, _ := r.unavailable.Load(name)
-	return (sum == h.Committed.Sum || !r.peers.canHavePeers()) && r.lacksCurrentArchive(name, h)
+	sum, _ := s.unavailable.Load(name)
+	return (sum == h.Committed.Sum || !s.peers.canHavePeers()) && s.lacksCurrentArchive(name, h)
 }

@@ -45,72 +45,72 @@ type versionStore struct {
 	unavailable sync.Map
 }
 
-func (r *versionStore) subject(name string) rollout.Subject { return rollout.NewSubject(r.kind, name) }
+func (s *versionStore) subject(name string) rollout.Subject { return rollout.NewSubject(s.kind, name) }
 
 // path returns the path of a file in the state folder of the named release.
-func (r *versionStore) path(name, file string) string {
-	return r.local.State.Path(filepath.Join(r.folder, name, file))
+func (s *versionStore) path(name, file string) string {
+	return s.local.State.Path(filepath.Join(s.folder, name, file))
 }
 
-func (r *versionStore) records(name string) appdir.Records { return appdir.Records(r.path(name, "")) }
+func (s *versionStore) records(name string) appdir.Records { return appdir.Records(s.path(name, "")) }
 
-func (r *versionStore) archivePath(name string, number int) string {
-	return r.records(name).ArchivePath(number)
+func (s *versionStore) archivePath(name string, number int) string {
+	return s.records(name).ArchivePath(number)
 }
 
 // openDir opens the path of a release or an app. Moves of data in it go to the history.
-func (r *versionStore) openDir(section config.Release) (appdir.Dir, error) {
-	dir, err := appdir.Open(section, r.records(section.Name))
+func (s *versionStore) openDir(section config.Release) (appdir.Dir, error) {
+	dir, err := appdir.Open(section, s.records(section.Name))
 	if err != nil {
-		err = fmt.Errorf("path of [%s:%s]: %w", r.kind, section.Name, err)
+		err = fmt.Errorf("path of [%s:%s]: %w", s.kind, section.Name, err)
 	}
-	dir.Report = func(text string) { r.local.recordResult(r.local.ctx, section.Name+": "+text, "", nil) }
+	dir.Report = func(text string) { s.local.recordResult(s.local.ctx, section.Name+": "+text, "", nil) }
 	return dir, err
 }
 
-func (r *versionStore) recoverDisk(name string) {
-	r.removePartialArchives(name)
-	r.loadHolders(name)
+func (s *versionStore) recoverDisk(name string) {
+	s.removePartialArchives(name)
+	s.loadHolders(name)
 }
 
-func (r *versionStore) openContent(name, sum string) (io.ReadCloser, error) {
-	for key := range r.offered.Range {
+func (s *versionStore) openContent(name, sum string) (io.ReadCloser, error) {
+	for key := range s.offered.Range {
 		if u := key.(*upload); u.sum == sum {
 			return io.NopCloser(io.NewSectionReader(u.file, 0, u.size)), nil
 		}
 	}
-	h := r.rollouts.snapshot().Inventories[r.subject(name)]
+	h := s.rollouts.snapshot().Inventories[s.subject(name)]
 	for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
 		if v.Sum == sum {
-			return os.Open(r.archivePath(name, v.Number))
+			return os.Open(s.archivePath(name, v.Number))
 		}
 	}
-	if a, isKnown := r.fetcher.arrivals.find(contentID{subject: r.subject(name), sum: sum}); isKnown && a.isComplete {
-		return os.Open(r.archivePath(name, a.number))
+	if a, isKnown := s.fetcher.arrivals.find(contentID{subject: s.subject(name), sum: sum}); isKnown && a.isComplete {
+		return os.Open(s.archivePath(name, a.number))
 	}
 	return nil, fs.ErrNotExist
 }
 
 // prepareFolder builds the folder of a task's version, unless it is ready.
-func (r *versionStore) prepareFolder(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
+func (s *versionStore) prepareFolder(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
 	name, v := t.Rollout.Subject.Name(), t.Version
 	switch {
-	case r.isPrepared(dir, t.Inventory, v):
+	case s.isPrepared(dir, t.Inventory, v):
 		return nil
 	// This is a rollback to a release that the node lacks, so no Prepare task has checked the permissions of
 	// its author.
 	case t.Action == rollout.Try:
-		if err := r.authorizeTask(rollout.Task{Action: rollout.Prepare, Version: v, Rollout: t.Rollout}); err != nil {
+		if err := s.authorizeTask(rollout.Task{Action: rollout.Prepare, Version: v, Rollout: t.Rollout}); err != nil {
 			return err
 		}
 	case t.Action == rollout.Adopt:
 	case v.Number == t.Inventory.Committed.Number ||
-		dir.Has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Inventory), v.Number):
+		dir.Has(v.Number) && !slices.Contains(s.ownedNumbers(name, t.Inventory), v.Number):
 		return fmt.Errorf("the folder %s/%s has other files than this version: deploy the archive again, "+
 			"which gives it a new number", dir.Path,
 			appdir.FolderOf(v.Number))
 	}
-	return r.buildFolder(ctx, dir, t)
+	return s.buildFolder(ctx, dir, t)
 }
 
 // isFirstVersion reports whether a task installs a version on a node that has none.
@@ -119,7 +119,7 @@ func isFirstVersion(t rollout.Task) bool {
 }
 
 // linkVersion points the "current" symlink to the version of a task, and reports whether it pointed elsewhere.
-func (r *versionStore) linkVersion(dir appdir.Dir, t rollout.Task) (hasMoved bool, err error) {
+func (s *versionStore) linkVersion(dir appdir.Dir, t rollout.Task) (hasMoved bool, err error) {
 	name := dir.Name
 	before, err := dir.Current()
 	if err != nil {
@@ -128,7 +128,7 @@ func (r *versionStore) linkVersion(dir appdir.Dir, t rollout.Task) (hasMoved boo
 	target := appdir.FolderOf(t.Version.Number)
 	switch {
 	case t.Version.Number == 0:
-		target = r.records(name).OriginalLink()
+		target = s.records(name).OriginalLink()
 	case !dir.IsComplete(t.Version.Number):
 		return false, fmt.Errorf("%s/%s is missing", dir.Path, target)
 	// If the trial is repeated, the symlink already points to target and must not be saved as the original.
@@ -136,28 +136,28 @@ func (r *versionStore) linkVersion(dir appdir.Dir, t rollout.Task) (hasMoved boo
 		err = dir.Records.SaveOriginalLink(before)
 	}
 	if err == nil {
-		err = r.switchLink(dir, before, target)
+		err = s.switchLink(dir, before, target)
 	}
 	return before != target, err
 }
 
 // switchLink points the "current" symlink to a new target, and records which processes still run from the old
 // target.
-func (r *versionStore) switchLink(dir appdir.Dir, before, target string) error {
+func (s *versionStore) switchLink(dir appdir.Dir, before, target string) error {
 	if before == "" || before == target {
 		return dir.SetLink(target)
 	}
-	holders := r.withNewHolders(dir, dir.Resolve(before))
-	defer r.saveHolders(dir.Name, holders)
+	holders := s.withNewHolders(dir, dir.Resolve(before))
+	defer s.saveHolders(dir.Name, holders)
 	return dir.SetLink(target)
 }
 
 // ownedNumbers returns the numbers of the release folders that this daemon created.
-func (r *versionStore) ownedNumbers(name string, h rollout.Inventory) (numbers []int) {
+func (s *versionStore) ownedNumbers(name string, h rollout.Inventory) (numbers []int) {
 	for _, v := range h.Retained {
 		numbers = append(numbers, v.Number)
 	}
-	return append(numbers, r.records(name).Numbers()...)
+	return append(numbers, s.records(name).Numbers()...)
 }
 
 // retainedVersions returns the version in use, the one that it replaced, and the keep most recent others.
@@ -180,38 +180,38 @@ func retainedVersions(h rollout.Inventory, keep int) (retained []rollout.Version
 }
 
 // pruneFolders removes the folders and archives of the versions that are neither retained nor in use.
-func (r *versionStore) pruneFolders(dir appdir.Dir, t rollout.Task, retained []rollout.Version) error {
+func (s *versionStore) pruneFolders(dir appdir.Dir, t rollout.Task, retained []rollout.Version) error {
 	name, used := dir.Name, t.Inventory.Committed
 	unwanted := dir.ReplacedFolders()
-	for _, number := range r.ownedNumbers(name, t.Inventory) {
+	for _, number := range s.ownedNumbers(name, t.Inventory) {
 		if !slices.ContainsFunc(retained, func(v rollout.Version) bool { return v.Number == number }) &&
 			number != used.Number {
 			unwanted = append(unwanted, appdir.FolderOf(number))
 		}
 	}
-	found := r.findHolders(dir)
+	found := s.findHolders(dir)
 	if isRolledBack := !t.Rollout.ReusesVersion && !t.Rollout.Complete().Is(t.Rollout.To); isRolledBack {
 		// Orphans of a rolled-back release may never exit, so only the recorded processes may keep its folder
 		// from being removed.
 		folder := appdir.FolderOf(t.Rollout.To.Number)
-		recorded := r.recordedHolders(name)
+		recorded := s.recordedHolders(name)
 		found[folder] = slices.DeleteFunc(found[folder], func(h holder) bool {
 			return !slices.ContainsFunc(recorded, h.isSameProcess)
 		})
 	}
 	if t.Rollout.Subject.Kind() == rollout.App && len(unwanted) > 0 {
-		needed := dir.FindNeededVersions(r.local.ctx)
+		needed := dir.FindNeededVersions(s.local.ctx)
 		unwanted = slices.DeleteFunc(unwanted, func(folder string) bool { return slices.Contains(needed, folder) })
 	}
-	r.addRuns(found, name, unwanted)
-	return r.removeUnused(dir, unwanted, found)
+	s.addRuns(found, name, unwanted)
+	return s.removeUnused(dir, unwanted, found)
 }
 
 // removeUnused removes each of the folders unless the current or the original symlink refers to it, or found
 // lists a process that uses it.
-func (r *versionStore) removeUnused(dir appdir.Dir, folders []string, found map[string][]holder) (err error) {
+func (s *versionStore) removeUnused(dir appdir.Dir, folders []string, found map[string][]holder) (err error) {
 	name := dir.Name
-	holders := withoutDelays(slices.DeleteFunc(r.recordedHolders(name), holder.hasEnded))
+	holders := withoutDelays(slices.DeleteFunc(s.recordedHolders(name), holder.hasEnded))
 	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
 		switch {
 		case dir.IsLinked(folder):
@@ -222,9 +222,9 @@ func (r *versionStore) removeUnused(dir appdir.Dir, folders []string, found map[
 				holders = append(holders, h)
 			}
 		default:
-			err = errors.Join(err, dir.RemoveVersion(r.local.ctx, folder))
+			err = errors.Join(err, dir.RemoveVersion(s.local.ctx, folder))
 		}
 	}
-	r.saveHolders(name, holders)
+	s.saveHolders(name, holders)
 	return err
 }

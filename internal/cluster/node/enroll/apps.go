@@ -48,10 +48,10 @@ type appVersions struct {
 type AppCheck func(context.Context, Newcomer) (warnings []string, err error)
 
 // SetAppCheck sets the function that refuses a newcomer whose apps the cluster cannot adopt.
-func (k *Manager) SetAppCheck(check AppCheck) { k.appCheck.Store(&check) }
+func (m *Manager) SetAppCheck(check AppCheck) { m.appCheck.Store(&check) }
 
-func (k *Manager) checkApps(ctx context.Context, host Newcomer) (warnings []string, err error) {
-	check := k.appCheck.Load()
+func (m *Manager) checkApps(ctx context.Context, host Newcomer) (warnings []string, err error) {
+	check := m.appCheck.Load()
 	if check == nil {
 		return nil, nil
 	}

@@ -29,12 +29,12 @@ func (h *host) copied(nick string) *host {
 // again reopens the host's identity, as after a restart.
 func (h *host) again() *Manager {
 	h.t.Helper()
-	k, err := Open(h.dir, slog.New(slog.DiscardHandler))
+	m, err := Open(h.dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	k.SetSelf(h.self(), func(string) bool { return false }, func(certs.Shared) {})
-	return k
+	m.SetSelf(h.self(), func(string) bool { return false }, func(certs.Shared) {})
+	return m
 }
 
 // knows checks that h lists the key of other with other's current identifier and address.

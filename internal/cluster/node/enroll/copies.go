@@ -20,11 +20,11 @@ func (e *CopyError) Error() string {
 
 // ExclusionReason returns [certs.ErrRevoked] or a [*CopyError] if this node may not take part in its cluster,
 // and nil otherwise.
-func (k *Manager) ExclusionReason() error {
-	if k.Node.Revoked(k.Node.Key()) {
+func (m *Manager) ExclusionReason() error {
+	if m.Node.Revoked(m.Node.Key()) {
 		return certs.ErrRevoked
 	}
-	if original := k.copyOf.Load(); original != nil {
+	if original := m.copyOf.Load(); original != nil {
 		return &CopyError{*original}
 	}
 	return nil
@@ -42,43 +42,43 @@ type copyRecord struct {
 }
 
 // markAsCopy excludes this node from the cluster because it is a copy of another node. The caller must hold
-// k.claimMu.
-func (k *Manager) markAsCopy(original certs.Member) error {
-	k.copyOf.Store(&original)
-	err := k.ExclusionReason()
-	k.log.Error("this node does not participate in its cluster: " + err.Error())
-	record := copyRecord{Key: k.Node.Key(), Identifier: k.self().Identifier, Of: original}
-	if err := k.folder.Save(copyFile, record); err != nil {
-		k.log.Error("cannot save that this host is a copy of another node: check the state folder", "error", err)
+// m.claimMu.
+func (m *Manager) markAsCopy(original certs.Member) error {
+	m.copyOf.Store(&original)
+	err := m.ExclusionReason()
+	m.log.Error("this node does not participate in its cluster: " + err.Error())
+	record := copyRecord{Key: m.Node.Key(), Identifier: m.self().Identifier, Of: original}
+	if err := m.folder.Save(copyFile, record); err != nil {
+		m.log.Error("cannot save that this host is a copy of another node: check the state folder", "error", err)
 	}
-	k.mu.Lock()
-	k.changed(k.Shared())
-	k.mu.Unlock()
-	k.announce()
+	m.mu.Lock()
+	m.changed(m.Shared())
+	m.mu.Unlock()
+	m.announce()
 	return err
 }
 
 // loadCopyRecord reports whether an earlier run marked this host as a copy, with the same key and identifier.
-// If so, it excludes this node again. The caller must hold k.mu.
-func (k *Manager) loadCopyRecord() bool {
+// If so, it excludes this node again. The caller must hold m.mu.
+func (m *Manager) loadCopyRecord() bool {
 	var record copyRecord
-	if k.folder.Load(copyFile, &record) != nil || record.Key != k.Node.Key() ||
-		record.Identifier != k.self().Identifier {
+	if m.folder.Load(copyFile, &record) != nil || record.Key != m.Node.Key() ||
+		record.Identifier != m.self().Identifier {
 		return false
 	}
-	k.copyOf.Store(&record.Of)
-	k.log.Error("this node does not participate in its cluster: " + k.ExclusionReason().Error())
-	k.announce()
+	m.copyOf.Store(&record.Of)
+	m.log.Error("this node does not participate in its cluster: " + m.ExclusionReason().Error())
+	m.announce()
 	return true
 }
 
 // announceCopy notifies all nodes that this host is a copy, so that they can warn the operator.
-func (k *Manager) announceCopy(ctx context.Context, original certs.Member) {
+func (m *Manager) announceCopy(ctx context.Context, original certs.Member) {
 	var all sync.WaitGroup
-	for _, m := range append(k.Others(), original) {
+	for _, member := range append(m.Others(), original) {
 		all.Go(func() {
-			if _, err := post(ctx, k.Node.Client(), m.Address, Path, message{Copy: k.me.Load()}); err != nil {
-				k.log.Debug("cannot notify a node that this host is a copy", "node", m.Nick, "error", err)
+			if _, err := post(ctx, m.Node.Client(), member.Address, Path, message{Copy: m.me.Load()}); err != nil {
+				m.log.Debug("cannot notify a node that this host is a copy", "node", member.Nick, "error", err)
 			}
 		})
 	}
@@ -89,15 +89,15 @@ func (k *Manager) announceCopy(ctx context.Context, original certs.Member) {
 const maxCopies = 100
 
 // recordCopy records that host is a copy of the node with the given key, and logs a warning once.
-func (k *Manager) recordCopy(host certs.Member, key string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	original := k.Shared().Nodes[key]
-	if _, known := k.copies[host.Identifier]; known || len(k.copies) >= maxCopies {
+func (m *Manager) recordCopy(host certs.Member, key string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	original := m.Shared().Nodes[key]
+	if _, known := m.copies[host.Identifier]; known || len(m.copies) >= maxCopies {
 		return
 	}
-	k.copies[host.Identifier] = knownCopy{host: host, of: original}
-	k.log.Warn(fmt.Sprintf("host is refused: it is a copy of %s; to make it a node of its own, run supvisors join there", original.Nick),
+	m.copies[host.Identifier] = knownCopy{host: host, of: original}
+	m.log.Warn(fmt.Sprintf("host is refused: it is a copy of %s; to make it a node of its own, run supvisors join there", original.Nick),
 		"host", host.Nick, "address", host.Address)
 }
 
@@ -106,10 +106,10 @@ type knownCopy struct{ host, of certs.Member }
 
 // rejectCopyName returns an error if name refers to a cloned host. Revoking that name would also lock out the
 // original node, which has the same key.
-func (k *Manager) rejectCopyName(name string, s certs.Shared) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, c := range k.copies {
+func (m *Manager) rejectCopyName(name string, s certs.Shared) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, c := range m.copies {
 		switch {
 		case c.host.Nick != name && c.host.Identifier != name || len(s.Find(c.host.Identifier)) > 0:
 			// This copy has a different name, or has since joined with a key of its own.

@@ -235,34 +235,34 @@ func TestRenewsAfterClockSet(t *testing.T) {
 		if _, err := certs.Install(string(folder), files, -1, -1); err != nil {
 			t.Fatal(err)
 		}
-		k, err := Open(folder, slog.New(slog.DiscardHandler))
+		m, err := Open(folder, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		go k.Run(ctx)
+		go m.Run(ctx)
 		synctest.Wait()
 		authority, err := certs.OpenAuthority(string(folder))
 		if err != nil {
 			t.Fatal(err)
 		}
-		request, err := k.Node.RenewalRequest()
+		request, err := m.Node.RenewalRequest()
 		if err != nil {
 			t.Fatal(err)
 		}
 		// Installing a certificate that expires soon has the same effect as a clock that jumps forward.
 		soon, err := authority.Sign(request, 3*time.Minute)
 		if err == nil {
-			err = k.Node.Use(soon)
+			err = m.Node.Use(soon)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Minute)
-		before := k.Node.ExpiresAt()
-		k.ClockSet()
-		if synctest.Wait(); !k.Node.ExpiresAt().After(before) {
+		before := m.Node.ExpiresAt()
+		m.ClockSet()
+		if synctest.Wait(); !m.Node.ExpiresAt().After(before) {
 			t.Error("the certificate was not renewed")
 		}
 	})

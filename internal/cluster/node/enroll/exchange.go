@@ -86,18 +86,18 @@ func postThrough(ctx context.Context, transport http.RoundTripper, address, path
 // Sync synchronizes the shared state with the node at address. If this node's certificate is due for renewal
 // and the other node has the CA key, Sync also renews the certificate. It returns [certs.ErrRevoked] if this
 // node was revoked.
-func (k *Manager) Sync(ctx context.Context, address string) error {
+func (m *Manager) Sync(ctx context.Context, address string) error {
 	var known certs.Member
 	for range maxSyncRounds {
-		err := k.claimIdentity(ctx)
+		err := m.claimIdentity(ctx)
 		if err == nil {
-			known, err = k.syncOnce(ctx, address)
+			known, err = m.syncOnce(ctx, address)
 		}
-		if err != nil || known.Identifier == k.self().Identifier {
+		if err != nil || known.Identifier == m.self().Identifier {
 			return err
 		}
 	}
-	return k.resolveRejectedClaim(ctx, known)
+	return m.resolveRejectedClaim(ctx, known)
 }
 
 // maxSyncRounds is how many exchanges Sync attempts until the other node lists this node under its current
@@ -105,20 +105,20 @@ func (k *Manager) Sync(ctx context.Context, address string) error {
 const maxSyncRounds = 3
 
 // syncOnce performs one exchange and returns the other node's entry for this node.
-func (k *Manager) syncOnce(ctx context.Context, address string) (known certs.Member, err error) {
-	s := k.Shared()
-	m := message{Shared: &s}
-	if k.isRenewalDue() {
-		request, err := k.Node.RenewalRequest()
+func (m *Manager) syncOnce(ctx context.Context, address string) (known certs.Member, err error) {
+	s := m.Shared()
+	msg := message{Shared: &s}
+	if m.isRenewalDue() {
+		request, err := m.Node.RenewalRequest()
 		if err != nil {
 			return known, err
 		}
-		m.Request = string(request)
+		msg.Request = string(request)
 	}
-	data, err := post(ctx, k.Node.Client(), address, Path, m)
-	k.noteAuthorityOf(address, err)
+	data, err := post(ctx, m.Node.Client(), address, Path, msg)
+	m.noteAuthorityOf(address, err)
 	if errors.Is(err, certs.ErrRevoked) {
-		k.markSelfRevoked()
+		m.markSelfRevoked()
 	}
 	if err != nil {
 		return known, err
@@ -129,34 +129,34 @@ func (k *Manager) syncOnce(ctx context.Context, address string) (known certs.Mem
 	}
 	if response.Certificate != "" {
 		// During a rotation, the other node may still sign with the old key.
-		err := k.installCertificate([]byte(response.Certificate))
+		err := m.installCertificate([]byte(response.Certificate))
 		if err != nil && !errors.Is(err, certs.ErrSuperseded) {
 			return known, err
 		}
 	}
 	if response.Shared != nil {
-		known = response.Shared.Nodes[k.Node.Key()]
-		k.mergeAndForward(*response.Shared)
+		known = response.Shared.Nodes[m.Node.Key()]
+		m.mergeAndForward(*response.Shared)
 	}
 	return known, nil
 }
 
 // markSelfRevoked records that this node was revoked, after a peer has reported that.
-func (k *Manager) markSelfRevoked() {
-	k.log.Error(certs.ErrRevoked.Error())
-	_ = k.update(func(s certs.Shared) (certs.Shared, error) { return s.Revoke(k.Node.Key(), k.self()), nil })
+func (m *Manager) markSelfRevoked() {
+	m.log.Error(certs.ErrRevoked.Error())
+	_ = m.update(func(s certs.Shared) (certs.Shared, error) { return s.Revoke(m.Node.Key(), m.self()), nil })
 }
 
 // ServeHTTP handles the requests that Sync sends. It responds with 410 to a revoked node, and with 401 to a
 // client that is not a cluster node.
-func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	cert, refused := k.Node.Peer(r.TLS)
+func (m *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	cert, refused := m.Node.Peer(r.TLS)
 	switch {
 	case errors.Is(refused, certs.ErrRevoked):
 		http.Error(w, refused.Error(), http.StatusGone)
 		return
 	case errors.Is(refused, certs.ErrUnlisted):
-		k.serveUnlisted(w, r)
+		m.serveUnlisted(w, r)
 		return
 	case refused != nil && cert == nil:
 		http.Error(w, refused.Error(), http.StatusUnauthorized)
@@ -173,37 +173,37 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case request.Run != "":
-		reply(w, message{Run: k.runID})
+		reply(w, message{Run: m.runID})
 		return
 	case request.TokenRequest != nil && refused == nil:
-		k.serveTokenRequest(w, *request.TokenRequest, cert.Subject.CommonName)
+		m.serveTokenRequest(w, *request.TokenRequest, cert.Subject.CommonName)
 		return
 	case request.RotationStep != nil:
-		k.serveRotationStep(w, *request.RotationStep, certs.KeyOf(cert))
+		m.serveRotationStep(w, *request.RotationStep, certs.KeyOf(cert))
 		return
 	case request.HolderRequest != nil:
-		k.serveHolderRequest(w, *request.HolderRequest, cert.Subject.CommonName)
+		m.serveHolderRequest(w, *request.HolderRequest, cert.Subject.CommonName)
 		return
 	case request.Copy != nil:
-		k.recordCopy(*request.Copy, certs.KeyOf(cert))
+		m.recordCopy(*request.Copy, certs.KeyOf(cert))
 		reply(w, message{})
 		return
 	}
 	if request.Request != "" {
-		signed, err := k.sign([]byte(request.Request), certs.KeyOf(cert), cert.Subject.CommonName)
+		signed, err := m.sign([]byte(request.Request), certs.KeyOf(cert), cert.Subject.CommonName)
 		switch {
 		case err == nil:
 			response.Certificate = string(signed)
 		case !errors.Is(err, certs.ErrNoAuthority):
-			k.log.Error("cannot renew a certificate", "node", cert.Subject.CommonName, "error", err)
+			m.log.Error("cannot renew a certificate", "node", cert.Subject.CommonName, "error", err)
 		}
 	}
 	if refused == nil {
-		k.mergeMessage(request)
+		m.mergeMessage(request)
 		if request.Checksum != "" && response.Certificate == "" {
-			response = k.describeState(request.Checksum)
+			response = m.describeState(request.Checksum)
 		} else {
-			response.Shared = k.shared.Load()
+			response.Shared = m.shared.Load()
 		}
 	} else if response.Certificate == "" {
 		http.Error(w, refused.Error()+", and this node cannot renew it", http.StatusUnauthorized)
@@ -224,95 +224,98 @@ func reply(w http.ResponseWriter, response any) {
 }
 
 // announce schedules sending the shared state to some peers. It never blocks.
-func (k *Manager) announce() {
-	k.hasUrgentNews.Store(true)
-	wakeup.Send(k.announceWanted)
+func (m *Manager) announce() {
+	m.hasUrgentNews.Store(true)
+	wakeup.Send(m.announceWanted)
 }
 
 // runAnnouncements forwards changes of the shared state to a few peers until ctx ends. A change thus
 // reaches all nodes, even those that its origin cannot reach directly.
-func (k *Manager) runAnnouncements(ctx context.Context) {
+func (m *Manager) runAnnouncements(ctx context.Context) {
 	for {
 		select {
-		case <-k.announceWanted:
+		case <-m.announceWanted:
 		case <-ctx.Done():
 			return
 		}
-		if original := k.copyOf.Load(); original != nil {
-			k.announceCopy(ctx, *original)
+		if original := m.copyOf.Load(); original != nil {
+			m.announceCopy(ctx, *original)
 			continue
 		}
-		choosePeers := k.successors
-		isUrgent := k.hasUrgentNews.Swap(false)
+		choosePeers := m.successors
+		isUrgent := m.hasUrgentNews.Swap(false)
 		if isUrgent {
-			choosePeers = k.randomPeers
+			choosePeers = m.randomPeers
 		}
-		k.syncEach(ctx, choosePeers(), k.syncIfDifferent)
+		m.syncEach(ctx, choosePeers(), m.syncIfDifferent)
 	}
 }
 
 // randomPeers returns up to gossipFanout other members. Random choices spread a change in the fewest steps.
-func (k *Manager) randomPeers() []certs.Member {
-	others := k.Others()
+func (m *Manager) randomPeers() []certs.Member {
+	others := m.Others()
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	return others[:min(gossipFanout, len(others))]
 }
 
 // SyncNode calls Sync for the node with the given identifier, if its address is known and its state differs.
 // Errors are only logged, because synchronization is repeated later.
-func (k *Manager) SyncNode(ctx context.Context, identifier string) {
-	k.syncEach(ctx, k.selectPeers(map[string]bool{identifier: true}), k.syncIfDifferent)
+func (m *Manager) SyncNode(ctx context.Context, identifier string) {
+	m.syncEach(ctx, m.selectPeers(map[string]bool{identifier: true}), m.syncIfDifferent)
 }
 
 // CheckCertificate returns an error if the client certificate of a connection is invalid, or is known to belong
 // to a node with a different identifier.
-func (k *Manager) CheckCertificate(c *tls.ConnectionState, identifier string) error {
-	cert, err := k.Node.Peer(c)
+func (m *Manager) CheckCertificate(c *tls.ConnectionState, identifier string) error {
+	cert, err := m.Node.Peer(c)
 	if err != nil {
 		return err
 	}
-	m, known := k.Shared().Nodes[certs.KeyOf(cert)]
-	if !known || m.Identifier == identifier {
+	member, known := m.Shared().Nodes[certs.KeyOf(cert)]
+	if !known || member.Identifier == identifier {
 		return nil
 	}
-	if !k.isRunning(m.Identifier) {
+	if !m.isRunning(member.Identifier) {
 		// The node may have been renamed. Synchronizing with the peers fetches its new name.
-		k.announce()
+		m.announce()
 	}
-	return fmt.Errorf("the certificate belongs to %s, and not to the node that the caller claims to be", m.Identifier)
+	return fmt.Errorf("the certificate belongs to %s, and not to the node that the caller claims to be",
+		member.Identifier)
 }
 
 // Others returns all members of the cluster except this node.
-func (k *Manager) Others() []certs.Member {
+func (m *Manager) Others() []certs.Member {
 	var list []certs.Member
-	for key, m := range k.Shared().Nodes {
-		if key != k.Node.Key() {
-			list = append(list, m)
+	for key, member := range m.Shared().Nodes {
+		if key != m.Node.Key() {
+			list = append(list, member)
 		}
 	}
 	return list
 }
 
 // syncAll calls Sync for the given nodes concurrently, and returns the errors keyed by identifier.
-func (k *Manager) syncAll(ctx context.Context, members []certs.Member) map[string]error {
-	return k.syncEach(ctx, members, func(ctx context.Context, m certs.Member) error { return k.Sync(ctx, m.Address) })
+func (m *Manager) syncAll(ctx context.Context, members []certs.Member) map[string]error {
+	return m.syncEach(ctx, members, func(ctx context.Context, member certs.Member) error {
+		return m.Sync(ctx, member.Address)
+	})
 }
 
 // syncEach is like syncAll with another function in place of Sync.
-func (k *Manager) syncEach(
+func (m *Manager) syncEach(
 	ctx context.Context, members []certs.Member, syncOne func(context.Context, certs.Member) error,
 ) map[string]error {
 	var all sync.WaitGroup
 	errs := make([]error, len(members))
-	for i, m := range members {
-		all.Go(func() { errs[i] = syncOne(ctx, m) })
+	for i, member := range members {
+		all.Go(func() { errs[i] = syncOne(ctx, member) })
 	}
 	all.Wait()
 	failed := map[string]error{}
 	for i, err := range errs {
 		if err != nil {
 			failed[members[i].Identifier] = err
-			k.log.Debug("cannot synchronize with a node", "node", members[i].Nick, "error", err)
+			m.log.Debug("cannot synchronize with a node", "node", members[i].Nick, "error", err)
 		}
 	}
 	return failed

@@ -38,91 +38,91 @@ type holderResponse struct {
 }
 
 // hasAuthorityKey reports whether the CA key is on this node's disk.
-func (k *Manager) hasAuthorityKey() bool {
-	_, err := certs.OpenAuthority(k.folder.Path(""))
+func (m *Manager) hasAuthorityKey() bool {
+	_, err := certs.OpenAuthority(m.folder.Path(""))
 	return err == nil
 }
 
 // isRetired reports whether this node was removed from a cluster that continues without it.
-func (k *Manager) isRetired() bool { return k.IsRemoved() && len(k.Remaining()) > 0 }
+func (m *Manager) isRetired() bool { return m.IsRemoved() && len(m.Remaining()) > 0 }
 
 // CheckKeyFile schedules a check whether a user has added or deleted the CA key. It never blocks.
-func (k *Manager) CheckKeyFile() {
-	wakeup.Send(k.keyCheckWanted)
+func (m *Manager) CheckKeyFile() {
+	wakeup.Send(m.keyCheckWanted)
 }
 
 // runKeyChecks performs the checks that CheckKeyFile schedules, until ctx ends. A node that was removed in its
 // absence gives up the key here.
-func (k *Manager) runKeyChecks(ctx context.Context) {
+func (m *Manager) runKeyChecks(ctx context.Context) {
 	for {
 		select {
-		case <-k.keyCheckWanted:
+		case <-m.keyCheckWanted:
 		case <-ctx.Done():
 			return
 		}
-		k.publishHolding()
-		if err := k.ReleaseAuthority(ctx); err != nil {
-			k.log.Debug("this removed node keeps the key of the authority", "error", err)
+		m.publishHolding()
+		if err := m.ReleaseAuthority(ctx); err != nil {
+			m.log.Debug("this removed node keeps the key of the authority", "error", err)
 		}
 	}
 }
 
 // publishHolding checks the key file and calls listAsHolder, unless the entry may belong to another host.
-func (k *Manager) publishHolding() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	known, exists := k.Shared().Nodes[k.Node.Key()]
-	if exists && known.HasSameEndpoint(k.self()) && k.ExclusionReason() == nil {
-		k.listAsHolder(k.hasAuthorityKey())
+func (m *Manager) publishHolding() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	known, exists := m.Shared().Nodes[m.Node.Key()]
+	if exists && known.HasSameEndpoint(m.self()) && m.ExclusionReason() == nil {
+		m.listAsHolder(m.hasAuthorityKey())
 	}
 }
 
-// listAsHolder publishes whether this node has the CA key. The caller must hold k.mu.
-func (k *Manager) listAsHolder(isHolder bool) {
-	self := k.self()
+// listAsHolder publishes whether this node has the CA key. The caller must hold m.mu.
+func (m *Manager) listAsHolder(isHolder bool) {
+	self := m.self()
 	self.Authority = isHolder
-	k.me.Store(&self)
-	if m, isListed := k.Shared().Nodes[k.Node.Key()]; isListed && m.Authority != isHolder {
-		m.Authority = isHolder
-		m.Change++
-		k.store(k.Shared().With(k.Node.Key(), m))
-		k.announce()
+	m.me.Store(&self)
+	if member, isListed := m.Shared().Nodes[m.Node.Key()]; isListed && member.Authority != isHolder {
+		member.Authority = isHolder
+		member.Change++
+		m.store(m.Shared().With(m.Node.Key(), member))
+		m.announce()
 	}
 }
 
 // serveHolderRequest answers the node with the given nick. Its certificate may have expired.
-func (k *Manager) serveHolderRequest(w http.ResponseWriter, request holderRequest, nick string) {
-	err := k.ExclusionReason()
+func (m *Manager) serveHolderRequest(w http.ResponseWriter, request holderRequest, nick string) {
+	err := m.ExclusionReason()
 	if err == nil && request.Key != "" {
-		err = k.acceptAuthorityKey([]byte(request.Key), nick)
+		err = m.acceptAuthorityKey([]byte(request.Key), nick)
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusConflict)
 		return
 	}
-	k.publishHolding()
-	reply(w, message{HolderResponse: &holderResponse{Holders: k.Shared().Holders()}})
+	m.publishHolding()
+	reply(w, message{HolderResponse: &holderResponse{Holders: m.Shared().Holders()}})
 }
 
 // acceptAuthorityKey stores the CA key durably. It bypasses the Folder, which would keep a second copy.
-func (k *Manager) acceptAuthorityKey(key []byte, from string) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.IsRemoved() {
+func (m *Manager) acceptAuthorityKey(key []byte, from string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.IsRemoved() {
 		return errRemovedSigner
 	}
-	if err := certs.CheckAuthorityKey(k.Node.Authority(), key); err != nil {
+	if err := certs.CheckAuthorityKey(m.Node.Authority(), key); err != nil {
 		return err
 	}
-	if err := disk.Replace(k.folder.Path(certs.AuthorityKey), key, 0o600); err != nil {
+	if err := disk.Replace(m.folder.Path(certs.AuthorityKey), key, 0o600); err != nil {
 		return err
 	}
-	k.log.Info("this node has received the key of the authority", "from", from)
+	m.log.Info("this node has received the key of the authority", "from", from)
 	return nil
 }
 
 // askForHolders sends request to the node at address, and returns the holders that it names.
-func (k *Manager) askForHolders(
+func (m *Manager) askForHolders(
 	ctx context.Context, settings *tls.Config, address string, request holderRequest,
 ) (map[string]certs.Member, error) {
 	data, err := post(ctx, settings, address, Path, message{HolderRequest: &request})
@@ -148,26 +148,26 @@ type holding struct {
 }
 
 // askMember sends request to the member with the given key, and to no other node that may have its address.
-func (k *Manager) askMember(ctx context.Context, key string, request holderRequest) holding {
-	m := k.Shared().Nodes[key]
-	holders, err := k.askForHolders(ctx, k.Node.ClientFor(key), m.Address, request)
+func (m *Manager) askMember(ctx context.Context, key string, request holderRequest) holding {
+	member := m.Shared().Nodes[key]
+	holders, err := m.askForHolders(ctx, m.Node.ClientFor(key), member.Address, request)
 	entry, isHolder := holders[key]
-	if isHolder && k.mergeShared(certs.Shared{}.With(key, entry)) {
-		k.announce()
+	if isHolder && m.mergeShared(certs.Shared{}.With(key, entry)) {
+		m.announce()
 	}
-	return holding{key: key, member: m, isHolder: isHolder, err: err}
+	return holding{key: key, member: member, isHolder: isHolder, err: err}
 }
 
 // surveyMembers asks the other remaining members whether they have the CA key. The oldest member comes first.
-func (k *Manager) surveyMembers(ctx context.Context) []holding {
-	members := k.Shared().Nodes
+func (m *Manager) surveyMembers(ctx context.Context) []holding {
+	members := m.Shared().Nodes
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(members)), func(key string) bool {
-		return key == k.Node.Key() || members[key].Removed
+		return key == m.Node.Key() || members[key].Removed
 	})
 	answers := make([]holding, len(keys))
 	var all sync.WaitGroup
 	for i, key := range keys {
-		all.Go(func() { answers[i] = k.askMember(ctx, key, holderRequest{}) })
+		all.Go(func() { answers[i] = m.askMember(ctx, key, holderRequest{}) })
 	}
 	all.Wait()
 	slices.SortStableFunc(answers, func(a, b holding) int { return cmp.Compare(a.member.Joined, b.member.Joined) })
@@ -182,28 +182,28 @@ func (h holding) isEarlierHolder() bool {
 // HandOverAuthority prepares the removal of the running node with the given identifier, and returns an error if the
 // cluster would lose the CA key. If this node is leaving, it hands over the key unless a reachable member has it.
 // Any other node does the same when it is asked to leave, provided that its release supports the handover.
-func (k *Manager) HandOverAuthority(ctx context.Context, identifier string) error {
-	if identifier != k.self().Identifier {
-		return k.checkCanHandOver(ctx, identifier)
+func (m *Manager) HandOverAuthority(ctx context.Context, identifier string) error {
+	if identifier != m.self().Identifier {
+		return m.checkCanHandOver(ctx, identifier)
 	}
-	if !k.hasAuthorityKey() || k.ExclusionReason() != nil || len(k.Remaining()) == 0 {
+	if !m.hasAuthorityKey() || m.ExclusionReason() != nil || len(m.Remaining()) == 0 {
 		return nil
 	}
-	answers := k.surveyMembers(ctx)
+	answers := m.surveyMembers(ctx)
 	if slices.ContainsFunc(answers, holding.isEarlierHolder) {
 		return nil
 	}
-	return k.ensureOtherHolder(ctx, answers)
+	return m.ensureOtherHolder(ctx, answers)
 }
 
 // checkCanHandOver returns an error if the node with the given identifier is the last reachable holder and runs an
 // earlier release.
-func (k *Manager) checkCanHandOver(ctx context.Context, identifier string) error {
-	isListedHolder := func(m certs.Member) bool { return m.Identifier == identifier && m.Authority }
-	if k.hasAuthorityKey() || !slices.ContainsFunc(k.Remaining(), isListedHolder) {
+func (m *Manager) checkCanHandOver(ctx context.Context, identifier string) error {
+	isListedHolder := func(member certs.Member) bool { return member.Identifier == identifier && member.Authority }
+	if m.hasAuthorityKey() || !slices.ContainsFunc(m.Remaining(), isListedHolder) {
 		return nil
 	}
-	for _, answer := range k.surveyMembers(ctx) {
+	for _, answer := range m.surveyMembers(ctx) {
 		if answer.member.Identifier == identifier {
 			if !errors.Is(answer.err, errEarlierRelease) {
 				return nil
@@ -218,24 +218,24 @@ func (k *Manager) checkCanHandOver(ctx context.Context, identifier string) error
 
 // ensureOtherHolder returns nil after another member has confirmed that the CA key is on its disk. If none has the
 // key, the first one that can store it gets it.
-func (k *Manager) ensureOtherHolder(ctx context.Context, answers []holding) error {
-	if k.Node.IsRotating() { // The holders may have different keys.
+func (m *Manager) ensureOtherHolder(ctx context.Context, answers []holding) error {
+	if m.Node.IsRotating() { // The holders may have different keys.
 		return errors.New("the authority is being replaced: let supervisorctl rotate-authority finish, or run it again")
 	}
 	if slices.ContainsFunc(answers, func(h holding) bool { return h.isHolder }) {
 		return nil
 	}
-	key, err := os.ReadFile(k.folder.Path(certs.AuthorityKey))
+	key, err := os.ReadFile(m.folder.Path(certs.AuthorityKey))
 	if err != nil {
 		return err
 	}
 	var failures []string
 	for _, answer := range answers {
 		if answer.err == nil {
-			answer = k.askMember(ctx, answer.key, holderRequest{Key: string(key)})
+			answer = m.askMember(ctx, answer.key, holderRequest{Key: string(key)})
 		}
 		if answer.isHolder {
-			k.log.Info("the key of the authority was handed over", "to", answer.member.Nick)
+			m.log.Info("the key of the authority was handed over", "to", answer.member.Nick)
 			return nil
 		}
 		failures = append(failures, fmt.Sprintf("%s (%v)", answer.member.Nick, cmp.Or(answer.err, certs.ErrNoAuthority)))
@@ -247,33 +247,33 @@ func (k *Manager) ensureOtherHolder(ctx context.Context, answers []holding) erro
 
 // ReleaseAuthority deletes the CA key if this node was removed, once a remaining member has confirmed its own copy.
 // A removed node confirms nothing, so two holders that leave at the same time cannot rely on each other.
-func (k *Manager) ReleaseAuthority(ctx context.Context) error {
-	if !k.isRetired() || k.ExclusionReason() != nil || !k.hasAuthorityKey() {
+func (m *Manager) ReleaseAuthority(ctx context.Context) error {
+	if !m.isRetired() || m.ExclusionReason() != nil || !m.hasAuthorityKey() {
 		return nil
 	}
-	if err := k.ensureOtherHolder(ctx, k.surveyMembers(ctx)); err != nil {
+	if err := m.ensureOtherHolder(ctx, m.surveyMembers(ctx)); err != nil {
 		return err
 	}
-	if err := disk.Remove(k.folder.Path(certs.AuthorityKey)); err != nil {
+	if err := disk.Remove(m.folder.Path(certs.AuthorityKey)); err != nil {
 		return err
 	}
-	k.log.Info("this removed node has deleted its copy of the key of the authority")
-	k.publishHolding()
-	return disk.SyncDir(k.folder.Path(""))
+	m.log.Info("this removed node has deleted its copy of the key of the authority")
+	m.publishHolding()
+	return disk.SyncDir(m.folder.Path(""))
 }
 
 // renewThrough renews an expired certificate at the holders that the node at address names. The CA key may have moved
 // to a node that joined in this node's absence, and an expired certificate does not get the shared state.
-func (k *Manager) renewThrough(ctx context.Context, address string) {
-	if time.Now().Before(k.Node.ExpiresAt()) {
+func (m *Manager) renewThrough(ctx context.Context, address string) {
+	if time.Now().Before(m.Node.ExpiresAt()) {
 		return
 	}
-	holders, err := k.askForHolders(ctx, k.Node.Client(), address, holderRequest{})
+	holders, err := m.askForHolders(ctx, m.Node.Client(), address, holderRequest{})
 	if err != nil {
-		k.log.Debug("cannot ask a node who has the key of the authority", "address", address, "error", err)
+		m.log.Debug("cannot ask a node who has the key of the authority", "address", address, "error", err)
 		return
 	}
-	delete(holders, k.Node.Key())
-	k.mergeShared(certs.Shared{Nodes: holders})
-	k.syncAll(ctx, slices.Collect(maps.Values(holders)))
+	delete(holders, m.Node.Key())
+	m.mergeShared(certs.Shared{Nodes: holders})
+	m.syncAll(ctx, slices.Collect(maps.Values(holders)))
 }

@@ -144,7 +144,7 @@ func Files(s certs.Shared, files map[string][]byte) (map[string][]byte, error) {
 }
 
 // JoinHandler returns the handler that admits new hosts that present a valid join token.
-func (k *Manager) JoinHandler() http.Handler {
+func (m *Manager) JoinHandler() http.Handler {
 	var warnings loglimit.Limiter
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil {
@@ -157,13 +157,13 @@ func (k *Manager) JoinHandler() http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		response, err := k.admit(r, j, body)
+		response, err := m.admit(r, j, body)
 		if errors.Is(err, ErrNeedsVersions) {
 			reply(w, joinResponse{NeedsVersions: true})
 			return
 		}
 		if err != nil {
-			warnings.Warn(k.log, "join request refused", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
+			warnings.Warn(m.log, "join request refused", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
 			if errors.Is(err, errMayDeleteApps) {
 				interruptJoin(w, r)
 			} else {
@@ -171,8 +171,8 @@ func (k *Manager) JoinHandler() http.Handler {
 			}
 			return
 		}
-		k.log.Info("node has joined the cluster", "node", j.Nick, "address", r.RemoteAddr)
-		k.syncBriefly(r.Context(), k.runningPeers())
+		m.log.Info("node has joined the cluster", "node", j.Nick, "address", r.RemoteAddr)
+		m.syncBriefly(r.Context(), m.runningPeers())
 		reply(w, response)
 	})
 }
@@ -198,22 +198,22 @@ func (b joinBody) decode(message any, limit int64) error {
 	return err
 }
 
-func (k *Manager) runningPeers() []certs.Member {
+func (m *Manager) runningPeers() []certs.Member {
 	present := map[string]bool{}
-	for _, m := range k.Others() {
-		present[m.Identifier] = k.isRunning(m.Identifier)
+	for _, member := range m.Others() {
+		present[member.Identifier] = m.isRunning(member.Identifier)
 	}
-	return k.selectPeers(present)
+	return m.selectPeers(present)
 }
 
 // admit validates a join request, issues the certificate and adds the host to the shared state. It consumes a
 // use of the token only after the request has passed the checks.
-func (k *Manager) admit(r *http.Request, j joinRequest, body joinBody) (a joinResponse, err error) {
+func (m *Manager) admit(r *http.Request, j joinRequest, body joinBody) (a joinResponse, err error) {
 	ctx := r.Context()
-	if k.isRetired() {
+	if m.isRetired() {
 		return a, errRemovedSigner
 	}
-	authority, err := certs.OpenAuthority(k.folder.Path(""))
+	authority, err := certs.OpenAuthority(m.folder.Path(""))
 	if err != nil {
 		return a, err
 	}
@@ -231,14 +231,14 @@ func (k *Manager) admit(r *http.Request, j joinRequest, body joinBody) (a joinRe
 	switch {
 	case nick != j.Nick || j.Identifier == "" || member.Address == "":
 		return a, errors.New("the request lacks a valid nick, identifier or port")
-	case k.ExclusionReason() != nil:
-		return a, k.ExclusionReason()
+	case m.ExclusionReason() != nil:
+		return a, m.ExclusionReason()
 	}
 	// Only a host with a valid token learns which names are taken.
-	if err := k.validateToken(ctx, j.Token, key); err != nil {
+	if err := m.validateToken(ctx, j.Token, key); err != nil {
 		return a, err
 	}
-	if err := k.interrupted.checkRelease(r, j.Apps, key); err != nil {
+	if err := m.interrupted.checkRelease(r, j.Apps, key); err != nil {
 		return a, err
 	}
 	if j.HasVersions {
@@ -248,27 +248,27 @@ func (k *Manager) admit(r *http.Request, j joinRequest, body joinBody) (a joinRe
 		}
 		j.Apps.Versions = sent.Versions
 	}
-	warnings, err := k.checkApps(ctx, j.Newcomer)
+	warnings, err := m.checkApps(ctx, j.Newcomer)
 	if err != nil {
 		return a, err
 	}
-	if err := k.checkNames(ctx, member); err != nil {
+	if err := m.checkNames(ctx, member); err != nil {
 		return a, err
 	}
-	if err := k.withUnrevoked(j.Token, func(t certs.Tokens) error { return t.Use(j.Token, key, time.Now()) }); err != nil {
+	if err := m.withUnrevoked(j.Token, func(t certs.Tokens) error { return t.Use(j.Token, key, time.Now()) }); err != nil {
 		return a, err
 	}
-	cert, err := authority.Sign([]byte(j.Request), k.Node.Lifetime())
+	cert, err := authority.Sign([]byte(j.Request), m.Node.Lifetime())
 	if err == nil {
-		err = k.addNewcomer(key, member, authority)
+		err = m.addNewcomer(key, member, authority)
 	}
 	if err != nil {
 		return a, err
 	}
 	return joinResponse{
-		Authority:   string(k.Node.Authority()),
+		Authority:   string(m.Node.Authority()),
 		Certificate: string(cert),
-		Shared:      k.Shared(),
+		Shared:      m.Shared(),
 		Warnings:    warnings,
 	}, nil
 }

@@ -28,71 +28,71 @@ func IsLarge(s certs.Shared) bool { return len(s.Nodes) > largeCluster }
 
 // peersToAskAbout returns the members that may know of a revocation of the join token with this ID. A member that
 // does not confirm an equal state in time is among them.
-func (k *Manager) peersToAskAbout(tokenID string) []certs.Member {
-	if !IsLarge(k.Shared()) {
-		return k.Others()
+func (m *Manager) peersToAskAbout(tokenID string) []certs.Member {
+	if !IsLarge(m.Shared()) {
+		return m.Others()
 	}
 	// Do not use the join request's context: each call would wait for the lookup of that connection's local user.
 	ctx, cancel := context.WithTimeout(context.Background(), joinCompareTimeout)
 	defer cancel()
 	var all sync.WaitGroup
-	peers := k.Others()
+	peers := m.Others()
 	agreeing := make([]certs.Member, len(peers))
-	for i, m := range peers {
+	for i, member := range peers {
 		all.Go(func() {
-			if k.agreesWith(ctx, m.Identifier) {
-				agreeing[i] = m
+			if m.agreesWith(ctx, member.Identifier) {
+				agreeing[i] = member
 			}
 		})
 	}
 	all.Wait()
-	if len(k.Shared().JoinTokens[tokenID].Origin.Lineage) > 0 {
+	if len(m.Shared().JoinTokens[tokenID].Origin.Lineage) > 0 {
 		// An API token has made the join token, and the checksum does not cover revocations of API tokens.
-		return k.Others()
+		return m.Others()
 	}
-	return slices.DeleteFunc(k.Others(), func(m certs.Member) bool { return slices.Contains(agreeing, m) })
+	return slices.DeleteFunc(m.Others(), func(member certs.Member) bool { return slices.Contains(agreeing, member) })
 }
 
 // syncPeer is like Sync, but a large cluster first tries a connection that is already open.
-func (k *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
-	prefersKeptConns := k.KeptConns != nil && IsLarge(k.Shared())
-	mayReuse := prefersKeptConns && k.ExclusionReason() == nil && k.isIdentityCurrent() && k.isRunning(peer.Identifier)
-	if mayReuse && k.syncOverKeptConn(ctx, peer.Identifier) {
+func (m *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
+	prefersKeptConns := m.KeptConns != nil && IsLarge(m.Shared())
+	mayReuse := prefersKeptConns && m.ExclusionReason() == nil && m.isIdentityCurrent() && m.isRunning(peer.Identifier)
+	if mayReuse && m.syncOverKeptConn(ctx, peer.Identifier) {
 		return nil
 	}
-	return k.Sync(ctx, peer.Address)
+	return m.Sync(ctx, peer.Address)
 }
 
 // mergeAndForward merges the state of a peer, and schedules forwarding any change. A large cluster forwards a join
 // only after joinSyncTimeout, because until then the admitting node is itself sending it to all running nodes.
-func (k *Manager) mergeAndForward(other certs.Shared) {
-	before := k.Shared()
-	if !k.mergeShared(other) {
+func (m *Manager) mergeAndForward(other certs.Shared) {
+	before := m.Shared()
+	if !m.mergeShared(other) {
 		return
 	}
-	if !IsLarge(before) || !differsOnlyByJoins(before, k.Shared()) {
-		k.announce()
+	if !IsLarge(before) || !differsOnlyByJoins(before, m.Shared()) {
+		m.announce()
 		return
 	}
-	isPending := k.isForwardPending.Swap(true)
+	isPending := m.isForwardPending.Swap(true)
 	if !isPending {
 		time.AfterFunc(joinSyncTimeout, func() {
-			k.isForwardPending.Store(false)
-			wakeup.Send(k.announceWanted)
+			m.isForwardPending.Store(false)
+			wakeup.Send(m.announceWanted)
 		})
 	}
 }
 
 // successors returns the peers to which a large cluster forwards joins: the next running members in the ring of all
 // identifiers. They rarely change, so their connections are reused, whereas each random peer would cost a handshake.
-func (k *Manager) successors() (next []certs.Member) {
+func (m *Manager) successors() (next []certs.Member) {
 	byIdentifier := func(a, b certs.Member) int { return cmp.Compare(a.Identifier, b.Identifier) }
-	ring := k.Others()
+	ring := m.Others()
 	slices.SortFunc(ring, byIdentifier)
-	at, _ := slices.BinarySearchFunc(ring, k.self(), byIdentifier)
-	for _, m := range slices.Concat(ring[at:], ring[:at]) {
-		if len(next) < gossipFanout && k.isRunning(m.Identifier) {
-			next = append(next, m)
+	at, _ := slices.BinarySearchFunc(ring, m.self(), byIdentifier)
+	for _, member := range slices.Concat(ring[at:], ring[:at]) {
+		if len(next) < gossipFanout && m.isRunning(member.Identifier) {
+			next = append(next, member)
 		}
 	}
 	return next

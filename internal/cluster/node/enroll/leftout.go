@@ -11,39 +11,39 @@ import (
 
 // noteAuthorityOf records whether a call to address has failed because a member has an authority that this node
 // does not trust.
-func (k *Manager) noteAuthorityOf(address string, callErr error) {
+func (m *Manager) noteAuthorityOf(address string, callErr error) {
 	if unknown, ok := errors.AsType[x509.UnknownAuthorityError](callErr); ok && unknown.Cert != nil {
-		k.forgetFormerAddresses()
-		k.estranged.Store(address, unknown.Cert)
+		m.forgetFormerAddresses()
+		m.estranged.Store(address, unknown.Cert)
 	} else {
-		k.estranged.Delete(address)
+		m.estranged.Delete(address)
 	}
 }
 
 // forgetFormerAddresses drops the certificates that were seen at addresses which no member has any more.
-func (k *Manager) forgetFormerAddresses() {
+func (m *Manager) forgetFormerAddresses() {
 	isInUse := map[string]bool{}
-	for _, m := range k.Shared().Nodes {
-		isInUse[m.Address] = true
+	for _, member := range m.Shared().Nodes {
+		isInUse[member.Address] = true
 	}
-	for address := range k.estranged.Range {
+	for address := range m.estranged.Range {
 		if !isInUse[address.(string)] {
-			k.estranged.Delete(address)
+			m.estranged.Delete(address)
 		}
 	}
 }
 
 // Estranged returns the nicks of the members that have shown a certificate of a newer or an older authority, which
 // this node does not trust. Such a certificate cannot be verified, so the result is only a hint for the user.
-func (k *Manager) Estranged() (newer, older []string) {
-	for key, m := range k.Shared().Nodes {
-		value, _ := k.estranged.Load(m.Address)
+func (m *Manager) Estranged() (newer, older []string) {
+	for key, member := range m.Shared().Nodes {
+		value, _ := m.estranged.Load(member.Address)
 		switch leaf, ok := value.(*x509.Certificate); {
-		case !ok, m.Removed, certs.KeyOf(leaf) != key:
-		case k.Node.Bundle().PrecedesIssuerOf(leaf):
-			newer = append(newer, m.Nick)
+		case !ok, member.Removed, certs.KeyOf(leaf) != key:
+		case m.Node.Bundle().PrecedesIssuerOf(leaf):
+			newer = append(newer, member.Nick)
 		default:
-			older = append(older, m.Nick)
+			older = append(older, member.Nick)
 		}
 	}
 	return newer, older

@@ -125,7 +125,7 @@ func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &Manager{
+	m := &Manager{
 		Node:           node,
 		Conns:          listener.NewPeerConns(node.IsTrusted),
 		folder:         folder,
@@ -141,42 +141,42 @@ func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
 		isRunning:      func(string) bool { return false },
 		copies:         map[string]knownCopy{},
 	}
-	k.shared.Store(&s)
+	m.shared.Store(&s)
 	node.Revoked = func(key string) bool {
-		_, revoked := k.Shared().Revoked[key]
+		_, revoked := m.Shared().Revoked[key]
 		return revoked
 	}
-	node.Unlisted = func(key string) bool { return k.Shared().IsUnlisted(key) }
-	if k.isRenewalDue() {
-		k.renewLocally()
+	node.Unlisted = func(key string) bool { return m.Shared().IsUnlisted(key) }
+	if m.isRenewalDue() {
+		m.renewLocally()
 	}
-	return k, nil
+	return m, nil
 }
 
 // Shared returns this node's current copy of the shared cluster state.
-func (k *Manager) Shared() certs.Shared { return *k.shared.Load() }
+func (m *Manager) Shared() certs.Shared { return *m.shared.Load() }
 
 // SetSelf sets the name and address of this node, and installs two callbacks. The running callback reports
 // whether this node currently sees the node with an identifier. The changed callback is called with the current
 // state and after each change. It may call ExclusionReason, and must not block.
-func (k *Manager) SetSelf(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	self.Authority = k.hasAuthorityKey()
-	s := k.Shared()
-	known, exists := s.Nodes[k.Node.Key()]
-	self.Checked = !exists || known.Checked || k.Node.IsIssuedFor(self)
+func (m *Manager) SetSelf(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	self.Authority = m.hasAuthorityKey()
+	s := m.Shared()
+	known, exists := s.Nodes[m.Node.Key()]
+	self.Checked = !exists || known.Checked || m.Node.IsIssuedFor(self)
 	self.Joined = known.Joined
 	self.Removed = known.Removed
-	k.me.Store(&self)
-	k.isRunning = running
-	k.changed = changed
+	m.me.Store(&self)
+	m.isRunning = running
+	m.changed = changed
 	// If the key is listed under another name or address, claimIdentity updates the entry later instead.
-	if k.ExclusionReason() == nil && !k.loadCopyRecord() && (!exists || known.HasSameEndpoint(self)) {
+	if m.ExclusionReason() == nil && !m.loadCopyRecord() && (!exists || known.HasSameEndpoint(self)) {
 		self.Change = known.Change
 		if self != known {
 			self.Change++
-			k.store(s.With(k.Node.Key(), self))
+			m.store(s.With(m.Node.Key(), self))
 			return
 		}
 	}
@@ -184,110 +184,110 @@ func (k *Manager) SetSelf(self certs.Member, running func(identifier string) boo
 }
 
 // SetAddress records a new address for this node and schedules publishing it to the peers.
-func (k *Manager) SetAddress(address string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	self := k.self()
+func (m *Manager) SetAddress(address string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	self := m.self()
 	self.Address = address
-	k.me.Store(&self)
-	k.requestClaim()
+	m.me.Store(&self)
+	m.requestClaim()
 }
 
 // self returns the entry that this node wants to have in the shared state. It is the zero value before SetSelf.
-func (k *Manager) self() (self certs.Member) {
-	if me := k.me.Load(); me != nil {
+func (m *Manager) self() (self certs.Member) {
+	if me := m.me.Load(); me != nil {
 		self = *me
 	}
 	return self
 }
 
 // requestClaim makes runClaims claim this node's name and address again. It never blocks.
-func (k *Manager) requestClaim() {
-	wakeup.Send(k.claimWanted)
+func (m *Manager) requestClaim() {
+	wakeup.Send(m.claimWanted)
 }
 
 // store replaces and persists the shared state, calls the changed callback, and disconnects revoked nodes. The caller
-// must hold k.mu.
-func (k *Manager) store(s certs.Shared) {
-	k.shared.Store(&s)
-	if err := k.folder.Save(certs.SharedFile, s); err != nil {
-		k.log.Error("cannot save the shared cluster state", "error", err)
+// must hold m.mu.
+func (m *Manager) store(s certs.Shared) {
+	m.shared.Store(&s)
+	if err := m.folder.Save(certs.SharedFile, s); err != nil {
+		m.log.Error("cannot save the shared cluster state", "error", err)
 	}
-	k.changed(s)
-	k.Conns.CloseDistrusted()
+	m.changed(s)
+	m.Conns.CloseDistrusted()
 }
 
 // mergeShared merges a peer's shared state into the local state, and reports whether the local state changed.
-func (k *Manager) mergeShared(other certs.Shared) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	other = k.withCurrentJoinRecords(other)
-	before := k.Shared()
-	merged, changed := before.Merge(before.RevokeLateEnrollments(k.withoutCopies(other)))
+func (m *Manager) mergeShared(other certs.Shared) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	other = m.withCurrentJoinRecords(other)
+	before := m.Shared()
+	merged, changed := before.Merge(before.RevokeLateEnrollments(m.withoutCopies(other)))
 	if changed {
-		k.store(merged.WithoutOldJoinRecords(time.Now()))
-		k.noticeRemoval(before)
+		m.store(merged.WithoutOldJoinRecords(time.Now()))
+		m.noticeRemoval(before)
 	}
-	if known, exists := merged.Nodes[k.Node.Key()]; exists && !known.HasSameEndpoint(k.self()) {
-		k.requestClaim()
+	if known, exists := merged.Nodes[m.Node.Key()]; exists && !known.HasSameEndpoint(m.self()) {
+		m.requestClaim()
 	}
 	return changed
 }
 
 // update replaces the shared state with the result of f, unless f returns an error.
-func (k *Manager) update(f func(certs.Shared) (certs.Shared, error)) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	s, err := f(k.Shared())
+func (m *Manager) update(f func(certs.Shared) (certs.Shared, error)) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s, err := f(m.Shared())
 	if err == nil {
-		k.store(s)
+		m.store(s)
 	}
 	return err
 }
 
 // JoinToken issues a join token that is valid for the given duration and number of uses. If this node does not
 // have the CA key, the error matches [certs.ErrNoAuthority] and names a node that has the key.
-func (k *Manager) JoinToken(expires time.Duration, uses int) (string, error) {
-	if k.isRetired() {
+func (m *Manager) JoinToken(expires time.Duration, uses int) (string, error) {
+	if m.isRetired() {
 		return "", errRemovedSigner
 	}
-	if _, err := certs.OpenAuthority(k.folder.Path("")); err != nil {
+	if _, err := certs.OpenAuthority(m.folder.Path("")); err != nil {
 		if errors.Is(err, certs.ErrNoAuthority) {
-			err = fmt.Errorf("%w%s", err, k.signerHint())
+			err = fmt.Errorf("%w%s", err, m.signerHint())
 		}
 		return "", err
 	}
-	if k.Node.IsRotating() {
+	if m.Node.IsRotating() {
 		return "", errRotationUnfinished
 	}
 	now := time.Now()
 	secret := ""
-	err := k.withTokens(func(t certs.Tokens) (err error) {
+	err := m.withTokens(func(t certs.Tokens) (err error) {
 		secret, err = t.Add(certs.Grant{Until: now.Add(expires), Uses: uses}, now)
 		return err
 	})
-	token := certs.Token{Address: k.self().Address, CA: k.Node.Fingerprint(), Secret: secret}
-	if origin := k.Node.Bundle().Origin(); origin != token.CA {
+	token := certs.Token{Address: m.self().Address, CA: m.Node.Fingerprint(), Secret: secret}
+	if origin := m.Node.Bundle().Origin(); origin != token.CA {
 		token.Origin = origin
 	}
 	return token.String(), err
 }
 
-func (k *Manager) signerHint() string {
-	for _, m := range k.Remaining() {
-		if m.Authority {
-			return ": ask " + m.Nick
+func (m *Manager) signerHint() string {
+	for _, member := range m.Remaining() {
+		if member.Authority {
+			return ": ask " + member.Nick
 		}
 	}
 	return ", nor on any other member: supervisorctl rotate-authority makes a new one"
 }
 
 // withTokens loads the join tokens of this node, calls f, and saves and publishes the tokens if f succeeds.
-func (k *Manager) withTokens(f func(certs.Tokens) error) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (m *Manager) withTokens(f func(certs.Tokens) error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	record := tokensRecord{certs.Tokens{}}
-	if err := k.folder.Load(TokensFile, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := m.folder.Load(TokensFile, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if record.Tokens == nil {
@@ -296,22 +296,22 @@ func (k *Manager) withTokens(f func(certs.Tokens) error) error {
 	if err := f(record.Tokens); err != nil {
 		return err
 	}
-	if err := k.folder.Save(TokensFile, record); err != nil {
+	if err := m.folder.Save(TokensFile, record); err != nil {
 		return err
 	}
-	k.publishJoinRecords(record.Tokens.Records(k.Node.Key(), k.Shared().JoinTokens))
+	m.publishJoinRecords(record.Tokens.Records(m.Node.Key(), m.Shared().JoinTokens))
 	return nil
 }
 
 // Run renews the certificate when it is due and propagates changes of the shared state, until ctx ends.
-func (k *Manager) Run(ctx context.Context) {
-	k.publishStoredTokens()
-	k.HandleTokenChange()
+func (m *Manager) Run(ctx context.Context) {
+	m.publishStoredTokens()
+	m.HandleTokenChange()
 	var work sync.WaitGroup
-	work.Go(func() { k.runAnnouncements(ctx) })
-	work.Go(func() { k.runClaims(ctx) })
-	work.Go(func() { k.runKeyChecks(ctx) })
-	k.runRenewals(ctx)
+	work.Go(func() { m.runAnnouncements(ctx) })
+	work.Go(func() { m.runClaims(ctx) })
+	work.Go(func() { m.runKeyChecks(ctx) })
+	m.runRenewals(ctx)
 	work.Wait()
 }
 

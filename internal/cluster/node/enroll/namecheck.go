@@ -15,20 +15,20 @@ const probeTimeout = time.Second
 
 // checkNames returns an error if a newcomer would take the nick of another node, or the identifier of a node that runs.
 // It may take the identifier of a node that is down, whose certificate is then revoked.
-func (k *Manager) checkNames(ctx context.Context, newcomer certs.Member) error {
-	self := k.self()
+func (m *Manager) checkNames(ctx context.Context, newcomer certs.Member) error {
+	self := m.self()
 	if self.Identifier == newcomer.Identifier {
 		return fmt.Errorf("%s, the node that gave the token, has the identifier %s too: %s",
 			self.Nick, self.Identifier, identifierHint)
 	}
-	for key, known := range k.Shared().Nodes {
-		isRunning := key == k.Node.Key() || k.isRunning(known.Identifier)
+	for key, known := range m.Shared().Nodes {
+		isRunning := key == m.Node.Key() || m.isRunning(known.Identifier)
 		switch {
 		case known.Identifier == newcomer.Identifier:
 			// A node that has just started or is partitioned does not appear as running, so it is probed
 			// directly. No probe is needed if the newcomer has that node's address, because it can then only
 			// replace itself.
-			if isRunning || known.Address != newcomer.Address && k.respondsWithKey(ctx, known.Address, key) {
+			if isRunning || known.Address != newcomer.Address && m.respondsWithKey(ctx, known.Address, key) {
 				return fmt.Errorf("%s runs and has the identifier %s: %s; to replace it, stop it or revoke it first",
 					known.Nick, known.Identifier, identifierHint)
 			}
@@ -49,10 +49,10 @@ const (
 )
 
 // respondsWithKey reports whether the node with the given key accepts a connection at address.
-func (k *Manager) respondsWithKey(ctx context.Context, address, key string) bool {
+func (m *Manager) respondsWithKey(ctx context.Context, address, key string) bool {
 	ctx, cancel := transit.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	dialer := tls.Dialer{Config: k.Node.Client()}
+	dialer := tls.Dialer{Config: m.Node.Client()}
 	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return false

@@ -54,13 +54,13 @@ type participant struct {
 
 // PrepareRotation checks that all members can follow a rotation, and creates the new authority in memory. It changes
 // nothing. If force is true, absent members are left out.
-func (k *Manager) PrepareRotation(ctx context.Context, force bool) (Rotation, error) {
-	k.syncAll(ctx, k.runningPeers()) // This fetches recent joins and revocations.
-	plan := &rotationPlan{listed: k.Shared().Nodes}
-	if err := k.checkMayRotate(k.Node.Key()); err != nil {
+func (m *Manager) PrepareRotation(ctx context.Context, force bool) (Rotation, error) {
+	m.syncAll(ctx, m.runningPeers()) // This fetches recent joins and revocations.
+	plan := &rotationPlan{listed: m.Shared().Nodes}
+	if err := m.checkMayRotate(m.Node.Key()); err != nil {
 		return Rotation{}, err
 	}
-	if err := k.survey(ctx, plan, force); err != nil {
+	if err := m.survey(ctx, plan, force); err != nil {
 		return Rotation{}, fmt.Errorf("nothing was changed: %w", err)
 	}
 	if err := plan.createAuthority(); err != nil {
@@ -69,30 +69,30 @@ func (k *Manager) PrepareRotation(ctx context.Context, force bool) (Rotation, er
 	hasHolder := slices.ContainsFunc(plan.participants, func(p participant) bool { return p.status.IsHolder })
 	for i := range plan.participants {
 		p := &plan.participants[i]
-		p.status.IsHolder = p.status.IsHolder || !hasHolder && p.key == k.Node.Key()
+		p.status.IsHolder = p.status.IsHolder || !hasHolder && p.key == m.Node.Key()
 		plan.Renewed = append(plan.Renewed, p.member.Nick)
 		if p.status.IsHolder {
 			plan.Holders = append(plan.Holders, p.member.Nick)
 		}
 	}
-	k.prepared.Store(plan)
+	m.prepared.Store(plan)
 	return plan.Rotation, nil
 }
 
 // survey sorts the listed nodes into participants, absent and removed ones.
-func (k *Manager) survey(ctx context.Context, plan *rotationPlan, force bool) error {
+func (m *Manager) survey(ctx context.Context, plan *rotationPlan, force bool) error {
 	var members []participant
-	for key, m := range plan.listed {
-		if m.Removed {
-			plan.Removed = append(plan.Removed, m.Nick)
+	for key, member := range plan.listed {
+		if member.Removed {
+			plan.Removed = append(plan.Removed, member.Nick)
 		} else {
-			members = append(members, participant{key: key, member: m})
+			members = append(members, participant{key: key, member: member})
 		}
 	}
 	slices.Sort(plan.Removed)
 	slices.SortFunc(members, func(a, b participant) int { return cmp.Compare(a.member.Nick, b.member.Nick) })
 	errs := forEach(members, func(p *participant) (err error) {
-		p.status, err = k.sendStep(ctx, *p, rotationStep{Name: stepSurvey})
+		p.status, err = m.sendStep(ctx, *p, rotationStep{Name: stepSurvey})
 		return err
 	})
 	var absences []string
@@ -104,9 +104,9 @@ func (k *Manager) survey(ctx context.Context, plan *rotationPlan, force bool) er
 			plan.participants = append(plan.participants, p)
 		case errors.Is(err, errCannotRotate):
 			return fmt.Errorf("upgrade %s first: %w", p.member.Nick, err)
-		case errors.Is(err, certs.ErrRevoked), p.key == k.Node.Key():
+		case errors.Is(err, certs.ErrRevoked), p.key == m.Node.Key():
 			return err
-		case !isUnreachable && k.isRunning(p.member.Identifier):
+		case !isUnreachable && m.isRunning(p.member.Identifier):
 			return fmt.Errorf("%s runs, but cannot take part: %w", p.member.Nick, err)
 		default:
 			plan.Absent = append(plan.Absent, p.member.Nick)
@@ -141,9 +141,9 @@ func (plan *rotationPlan) createAuthority() error {
 
 // RotateAuthority carries out the rotation that was prepared last, whose authority must have the given fingerprint.
 // It continues if ctx is canceled, because each step has a timeout.
-func (k *Manager) RotateAuthority(ctx context.Context, authority string) (Rotation, error) {
-	plan := k.prepared.Load()
-	if plan == nil || plan.Authority != authority || !k.prepared.CompareAndSwap(plan, nil) {
+func (m *Manager) RotateAuthority(ctx context.Context, authority string) (Rotation, error) {
+	plan := m.prepared.Load()
+	if plan == nil || plan.Authority != authority || !m.prepared.CompareAndSwap(plan, nil) {
 		return Rotation{}, errors.New("nothing was changed, because another rotation or a restart came in between: " +
 			"run rotate-authority again")
 	}
@@ -151,7 +151,7 @@ func (k *Manager) RotateAuthority(ctx context.Context, authority string) (Rotati
 		if name == stepDrop {
 			time.Sleep(inFlightGrace) // Handshakes that began with an old certificate can finish.
 		}
-		if err := k.runStep(context.WithoutCancel(ctx), plan, name); err != nil {
+		if err := m.runStep(context.WithoutCancel(ctx), plan, name); err != nil {
 			return Rotation{}, fmt.Errorf("the rotation is unfinished, and the nodes still trust each other. "+
 				"Run rotate-authority again: %w", err)
 		}
@@ -160,15 +160,15 @@ func (k *Manager) RotateAuthority(ctx context.Context, authority string) (Rotati
 }
 
 // runStep makes all participants carry out the named step.
-func (k *Manager) runStep(ctx context.Context, plan *rotationPlan, name string) error {
+func (m *Manager) runStep(ctx context.Context, plan *rotationPlan, name string) error {
 	errs := forEach(plan.participants, func(p *participant) error {
-		step, err := plan.stepFor(*p, name, k.Node.Lifetime())
+		step, err := plan.stepFor(*p, name, m.Node.Lifetime())
 		if err != nil {
 			return err
 		}
-		status, err := k.sendStep(ctx, *p, step)
+		status, err := m.sendStep(ctx, *p, step)
 		for _, key := range status.Members {
-			if m, isListed := plan.listed[key]; (!isListed || m.Removed) && !k.Node.Revoked(key) {
+			if member, isListed := plan.listed[key]; (!isListed || member.Removed) && !m.Node.Revoked(key) {
 				return errors.New("it knows a member that has joined in the meantime and is not part of this rotation")
 			}
 		}
@@ -208,12 +208,12 @@ func (plan *rotationPlan) stepFor(p participant, name string, lifetime time.Dura
 }
 
 // sendStep makes one participant, which may be this node, carry out a step.
-func (k *Manager) sendStep(ctx context.Context, p participant, step rotationStep) (rotationStatus, error) {
-	if p.key == k.Node.Key() {
-		return k.applyStep(step, p.key)
+func (m *Manager) sendStep(ctx context.Context, p participant, step rotationStep) (rotationStatus, error) {
+	if p.key == m.Node.Key() {
+		return m.applyStep(step, p.key)
 	}
 	var response message
-	data, err := post(ctx, k.Node.ClientFor(p.key), p.member.Address, Path, message{RotationStep: &step})
+	data, err := post(ctx, m.Node.ClientFor(p.key), p.member.Address, Path, message{RotationStep: &step})
 	if err == nil {
 		err = response.read(data)
 	}

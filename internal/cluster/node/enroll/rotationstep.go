@@ -43,8 +43,8 @@ type rotationStatus struct {
 }
 
 // serveRotationStep carries out a step for the node with the given key, whose certificate may have expired.
-func (k *Manager) serveRotationStep(w http.ResponseWriter, step rotationStep, from string) {
-	status, err := k.applyStep(step, from)
+func (m *Manager) serveRotationStep(w http.ResponseWriter, step rotationStep, from string) {
+	status, err := m.applyStep(step, from)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusConflict)
 		return
@@ -54,48 +54,48 @@ func (k *Manager) serveRotationStep(w http.ResponseWriter, step rotationStep, fr
 
 // checkMayRotate returns an error unless key belongs to a member. A certificate is not enough, because a thief of the
 // old CA key can sign one.
-func (k *Manager) checkMayRotate(key string) error {
-	if m, isListed := k.Shared().Nodes[key]; !isListed || m.Removed {
+func (m *Manager) checkMayRotate(key string) error {
+	if member, isListed := m.Shared().Nodes[key]; !isListed || member.Removed {
 		return errors.New("only members of the cluster take part in replacing its authority")
 	}
-	return k.ExclusionReason()
+	return m.ExclusionReason()
 }
 
 // applyStep carries out a step for the node with the given key. If it succeeds, the change is on disk.
-func (k *Manager) applyStep(step rotationStep, from string) (rotationStatus, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	err := k.checkMayRotate(from)
+func (m *Manager) applyStep(step rotationStep, from string) (rotationStatus, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	err := m.checkMayRotate(from)
 	if err == nil && step.Name != stepSurvey {
-		err = k.changeAuthority(step)
+		err = m.changeAuthority(step)
 	}
 	if err != nil {
 		return rotationStatus{}, err
 	}
-	request, err := k.Node.RenewalRequest()
-	status := rotationStatus{Bundle: string(k.Node.Bundle().PEM()), Request: string(request), IsHolder: k.hasAuthorityKey()}
-	for key, m := range k.Shared().Nodes {
-		if !m.Removed {
+	request, err := m.Node.RenewalRequest()
+	status := rotationStatus{Bundle: string(m.Node.Bundle().PEM()), Request: string(request), IsHolder: m.hasAuthorityKey()}
+	for key, member := range m.Shared().Nodes {
+		if !member.Removed {
 			status.Members = append(status.Members, key)
 		}
 	}
 	return status, err
 }
 
-// changeAuthority carries out a step other than the survey. The caller must hold k.mu.
-func (k *Manager) changeAuthority(step rotationStep) error {
+// changeAuthority carries out a step other than the survey. The caller must hold m.mu.
+func (m *Manager) changeAuthority(step rotationStep) error {
 	next, err := certs.ParseBundle([]byte(step.Authority))
 	switch {
 	case err != nil:
 	case step.Name == stepTrust:
-		err = k.Node.AddAuthority(next)
-	case next.Fingerprint() != k.Node.Bundle().Fingerprint():
+		err = m.Node.AddAuthority(next)
+	case next.Fingerprint() != m.Node.Bundle().Fingerprint():
 		err = certs.ErrSuperseded
 	case step.Name == stepUse:
-		return k.useAuthority(step)
+		return m.useAuthority(step)
 	case step.Name == stepDrop:
-		err = k.Node.DropOldAuthorities(step.Renewed)
-		k.Conns.CloseDistrusted()
+		err = m.Node.DropOldAuthorities(step.Renewed)
+		m.Conns.CloseDistrusted()
 	default:
 		err = fmt.Errorf("a rotation has no step %q in this release of supvisors: "+
 			"run the same release on all nodes", step.Name)
@@ -103,19 +103,19 @@ func (k *Manager) changeAuthority(step rotationStep) error {
 	if err != nil {
 		return err
 	}
-	k.log.Info("trusted authorities have changed", "count", len(k.Node.Bundle()), "newest", next.Fingerprint())
-	return k.folder.Write(certs.AuthorityCert, k.Node.Bundle().PEM())
+	m.log.Info("trusted authorities have changed", "count", len(m.Node.Bundle()), "newest", next.Fingerprint())
+	return m.folder.Write(certs.AuthorityCert, m.Node.Bundle().PEM())
 }
 
-// useAuthority installs the node's new certificate, and replaces or deletes the CA key. The caller must hold k.mu.
-func (k *Manager) useAuthority(step rotationStep) error {
+// useAuthority installs the node's new certificate, and replaces or deletes the CA key. The caller must hold m.mu.
+func (m *Manager) useAuthority(step rotationStep) error {
 	// The owner of an old join token could put the new fingerprint into it.
-	err := k.folder.Save(TokensFile, tokensRecord{Tokens: certs.Tokens{}})
+	err := m.folder.Save(TokensFile, tokensRecord{Tokens: certs.Tokens{}})
 	if err != nil {
 		return err
 	}
-	k.publishJoinRecords(certs.Tokens{}.Records(k.Node.Key(), k.Shared().JoinTokens))
-	if path := k.folder.Path(certs.AuthorityKey); step.Key == "" {
+	m.publishJoinRecords(certs.Tokens{}.Records(m.Node.Key(), m.Shared().JoinTokens))
+	if path := m.folder.Path(certs.AuthorityKey); step.Key == "" {
 		err = disk.Remove(path)
 	} else {
 		err = disk.Replace(path, []byte(step.Key), 0o600) // Folder.Write would keep a second copy.
@@ -123,9 +123,9 @@ func (k *Manager) useAuthority(step rotationStep) error {
 	if err != nil {
 		return err
 	}
-	k.listAsHolder(step.Key != "")
-	if err := k.Node.Use([]byte(step.Certificate)); err != nil {
+	m.listAsHolder(step.Key != "")
+	if err := m.Node.Use([]byte(step.Certificate)); err != nil {
 		return err
 	}
-	return k.folder.Write(certs.NodeCert, []byte(step.Certificate))
+	return m.folder.Write(certs.NodeCert, []byte(step.Certificate))
 }

@@ -31,13 +31,13 @@ var (
 
 // Revoke permanently revokes the node with the given nick or identifier, notifies the running nodes, and
 // rotates the gossip secret. If the rotation fails, the node stays revoked.
-func (k *Manager) Revoke(ctx context.Context, name string, running map[string]bool) error {
+func (m *Manager) Revoke(ctx context.Context, name string, running map[string]bool) error {
 	revoke := func(s certs.Shared) (certs.Shared, error) {
 		keys := s.Find(name)
 		if len(keys) == 0 {
 			return s, ErrUnknown
 		}
-		if slices.Contains(keys, k.Node.Key()) {
+		if slices.Contains(keys, m.Node.Key()) {
 			return s, ErrSelf
 		}
 		for _, key := range keys {
@@ -45,8 +45,8 @@ func (k *Manager) Revoke(ctx context.Context, name string, running map[string]bo
 		}
 		return s, nil
 	}
-	s := k.Shared()
-	if err := k.rejectCopyName(name, s); err != nil {
+	s := m.Shared()
+	if err := m.rejectCopyName(name, s); err != nil {
 		return err
 	}
 	after, err := revoke(s)
@@ -55,18 +55,18 @@ func (k *Manager) Revoke(ctx context.Context, name string, running map[string]bo
 	}
 	for _, key := range s.Find(name) {
 		delete(running, s.Nodes[key].Identifier)
-		k.notifyRevoked(ctx, s.Nodes[key].Address, after)
+		m.notifyRevoked(ctx, s.Nodes[key].Address, after)
 	}
 	// The hosts that a holder has enrolled must be listed before it is revoked, or they would be shut out with it.
 	if len(after.RevokedHolders()) > len(s.RevokedHolders()) {
-		k.publishHolding()
-		k.syncBriefly(ctx, k.selectPeers(running))
+		m.publishHolding()
+		m.syncBriefly(ctx, m.selectPeers(running))
 	}
-	if err := k.update(revoke); err != nil {
+	if err := m.update(revoke); err != nil {
 		return err
 	}
-	k.syncAll(ctx, k.selectPeers(running))
-	if err := k.Rotate(ctx, running); err != nil {
+	m.syncAll(ctx, m.selectPeers(running))
+	if err := m.Rotate(ctx, running); err != nil {
 		return fmt.Errorf(
 			"%s is revoked, but the gossip secret is unchanged; supervisorctl rotate-secret changes it: %w", name, err)
 	}
@@ -75,21 +75,21 @@ func (k *Manager) Revoke(ctx context.Context, name string, running map[string]bo
 
 // notifyRevoked notifies a node that it is about to be revoked, so that it does not conclude that its peers
 // have failed. The timeout is short because the node may be down or compromised.
-func (k *Manager) notifyRevoked(ctx context.Context, address string, after certs.Shared) {
+func (m *Manager) notifyRevoked(ctx context.Context, address string, after certs.Shared) {
 	ctx, cancel := context.WithTimeout(ctx, revocationNoticeTimeout)
 	defer cancel()
-	if _, err := post(ctx, k.Node.Client(), address, Path, message{Shared: &after}); err != nil {
-		k.log.Info("cannot notify the revoked node", "address", address, "error", err)
+	if _, err := post(ctx, m.Node.Client(), address, Path, message{Shared: &after}); err != nil {
+		m.log.Info("cannot notify the revoked node", "address", address, "error", err)
 	}
 }
 
 // Rotate replaces the gossip secret in three steps, each of which must reach all running nodes: the nodes
 // accept the new secret, then use it, and then drop the old secret. A node that is down receives the secret
 // when it returns. The map running holds the identifiers of the running nodes.
-func (k *Manager) Rotate(ctx context.Context, running map[string]bool) error {
+func (m *Manager) Rotate(ctx context.Context, running map[string]bool) error {
 	select {
-	case k.rotationLock <- struct{}{}:
-		defer func() { <-k.rotationLock }()
+	case m.rotationLock <- struct{}{}:
+		defer func() { <-m.rotationLock }()
 	default:
 		return errRotating
 	}
@@ -102,9 +102,9 @@ func (k *Manager) Rotate(ctx context.Context, running map[string]bool) error {
 		},
 		func([]string) []string { return []string{next} },
 	}
-	before := k.Shared().Secrets.List
+	before := m.Shared().Secrets.List
 	for i, step := range steps {
-		err := k.update(func(s certs.Shared) (certs.Shared, error) {
+		err := m.update(func(s certs.Shared) (certs.Shared, error) {
 			if i > 0 && !slices.Contains(s.Secrets.List, next) {
 				return s, errRotating
 			}
@@ -113,10 +113,10 @@ func (k *Manager) Rotate(ctx context.Context, running map[string]bool) error {
 		if err != nil {
 			return err
 		}
-		if missing := k.syncRunning(ctx, running); missing != nil {
+		if missing := m.syncRunning(ctx, running); missing != nil {
 			if i == 0 {
-				err = k.update(func(s certs.Shared) (certs.Shared, error) { return s.WithSecrets(before...), nil })
-				k.announce()
+				err = m.update(func(s certs.Shared) (certs.Shared, error) { return s.WithSecrets(before...), nil })
+				m.announce()
 			}
 			return errors.Join(missing, err)
 		}
@@ -130,18 +130,18 @@ func (k *Manager) Rotate(ctx context.Context, running map[string]bool) error {
 }
 
 // selectPeers returns the members whose identifiers are in running, except this node.
-func (k *Manager) selectPeers(running map[string]bool) []certs.Member {
-	return slices.DeleteFunc(k.Others(), func(m certs.Member) bool { return !running[m.Identifier] })
+func (m *Manager) selectPeers(running map[string]bool) []certs.Member {
+	return slices.DeleteFunc(m.Others(), func(member certs.Member) bool { return !running[member.Identifier] })
 }
 
 // syncRunning sends the shared state to all running nodes. The error names the nodes that could not be updated.
-func (k *Manager) syncRunning(ctx context.Context, running map[string]bool) error {
-	members := k.selectPeers(running)
-	failed := k.syncAll(ctx, members)
+func (m *Manager) syncRunning(ctx context.Context, running map[string]bool) error {
+	members := m.selectPeers(running)
+	failed := m.syncAll(ctx, members)
 	var names []string
-	for _, m := range members {
-		if failed[m.Identifier] != nil {
-			names = append(names, fmt.Sprintf("%s (%v)", m.Nick, failed[m.Identifier]))
+	for _, member := range members {
+		if failed[member.Identifier] != nil {
+			names = append(names, fmt.Sprintf("%s (%v)", member.Nick, failed[member.Identifier]))
 		}
 	}
 	if names != nil {

@@ -18,23 +18,24 @@ type tokenRequest struct {
 
 // RequestJoinToken is like [Manager.JoinToken], but a node without the CA key gets the token from a node that has
 // the key.
-func (k *Manager) RequestJoinToken(ctx context.Context, expires time.Duration, uses int) (string, error) {
-	token, err := k.JoinToken(expires, uses)
+func (m *Manager) RequestJoinToken(ctx context.Context, expires time.Duration, uses int) (string, error) {
+	token, err := m.JoinToken(expires, uses)
 	if !errors.Is(err, certs.ErrNoAuthority) {
 		return token, err
 	}
 	request := message{TokenRequest: &tokenRequest{Expires: expires, Uses: uses}}
-	for _, m := range k.Remaining() {
-		if !m.Authority {
+	for _, member := range m.Remaining() {
+		if !member.Authority {
 			continue
 		}
 		var response message
-		data, callErr := post(ctx, k.Node.Client(), m.Address, Path, request)
+		data, callErr := post(ctx, m.Node.Client(), member.Address, Path, request)
 		if callErr == nil {
 			callErr = response.read(data)
 		}
 		if callErr != nil {
-			err = fmt.Errorf("%s has %s and must be up to issue a join token: %w", m.Nick, certs.AuthorityKey, callErr)
+			err = fmt.Errorf("%s has %s and must be up to issue a join token: %w",
+				member.Nick, certs.AuthorityKey, callErr)
 		} else if response.Token != "" { // An earlier release ignores the request.
 			return response.Token, nil
 		}
@@ -43,16 +44,16 @@ func (k *Manager) RequestJoinToken(ctx context.Context, expires time.Duration, u
 }
 
 // serveTokenRequest issues a join token for the node with the given nick, whose certificate is valid.
-func (k *Manager) serveTokenRequest(w http.ResponseWriter, request tokenRequest, nick string) {
+func (m *Manager) serveTokenRequest(w http.ResponseWriter, request tokenRequest, nick string) {
 	if request.Expires <= 0 || request.Uses < 1 {
 		http.Error(w, "a join token needs a lifetime and at least one use", http.StatusBadRequest)
 		return
 	}
-	token, err := k.JoinToken(request.Expires, request.Uses)
+	token, err := m.JoinToken(request.Expires, request.Uses)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	k.log.Info("join token issued for another node", "node", nick, "uses", request.Uses, "expires", request.Expires)
+	m.log.Info("join token issued for another node", "node", nick, "uses", request.Uses, "expires", request.Expires)
 	reply(w, message{Token: token})
 }
