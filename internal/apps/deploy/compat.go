@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -19,7 +20,7 @@ func (d *driver) completeOrder(ctx context.Context, o *rollout.Request) {
 	ctx, cancel := context.WithTimeout(ctx, masterWait/2)
 	defer cancel()
 	q := preflightRequest{Subject: o.Subject, Version: o.To, Source: o.Source, ReusesVersion: o.ReusesVersion}
-	preflights, failures := callNodes(ctx, d.peerClient, o.Nodes, preflightPath, d.localPreflight, q)
+	preflights, failures := peercall.CallAll(ctx, d.peerClient, o.Nodes, preflightPath, d.localPreflight, q)
 	isComplete := len(failures) == 0
 	for _, s := range preflights {
 		isComplete = isComplete && len(s.Errors) == 0

@@ -25,7 +25,7 @@ type contentClient struct {
 	request func(ctx context.Context, method, node, path string, body []byte) (io.ReadCloser, error)
 }
 
-func (c peerClient) contentClient() contentClient { return contentClient{request: c.requestPeer} }
+func (c peerClient) contentClient() contentClient { return contentClient{request: c.RequestPeer} }
 
 func (c contentClient) getWhole(ctx context.Context, node string, id contentID, read func(io.Reader) error) error {
 	return c.stream(ctx, http.MethodGet, node, id.url(contentPath), nil, read)
@@ -38,7 +38,7 @@ func (c contentClient) getDelta(
 	return c.stream(ctx, http.MethodPost, node, fmt.Sprintf("%s&offset=%d", id.url(deltaPath), offset), signature, read)
 }
 
-// getPresence asks whether a node has some content. A node that knows no deltas causes errPeerTooOld.
+// getPresence asks whether a node has some content. A node that knows no deltas causes peercall.ErrTooOld.
 func (c contentClient) getPresence(ctx context.Context, node string, id contentID) (answer presence, err error) {
 	err = c.stream(ctx, http.MethodGet, node, id.url(presencePath), nil, func(from io.Reader) error {
 		text, err := io.ReadAll(io.LimitReader(from, maxShortAnswer))

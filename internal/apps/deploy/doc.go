@@ -28,6 +28,6 @@
 // displaced.go and kept*.go preserve versions that would otherwise be lost.
 //
 // Peers and users. peers.go and updates.go exchange the state of the roll-outs, and topology.go hides whether there is
-// a cluster. follow*.go and output*.go show the progress, and verify.go has checks for the doctor command. upgrade.go
-// and resume.go continue a roll-out after an upgrade in place.
+// a cluster. Package peercall calls a function on another node. follow*.go and output*.go show the progress, and
+// verify.go has checks for the doctor command. upgrade.go and resume.go continue a roll-out after an upgrade in place.
 package deploy

@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/supvisors/supvisors/internal/apps/archive/delta"
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -55,7 +56,7 @@ func (d *download) repeatWhileGrowing(tryNodes func() error) error {
 // do not give the right checksum.
 func (d *download) fetchFrom(ctx context.Context, node string) error {
 	if d.size >= minDeltaBytes && (d.baseFile != nil || d.received > 0) {
-		if err := d.fetchDelta(ctx, node); !errors.Is(err, errPeerTooOld) && !errors.Is(err, errWrongSum) {
+		if err := d.fetchDelta(ctx, node); !errors.Is(err, peercall.ErrTooOld) && !errors.Is(err, errWrongSum) {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -49,7 +50,7 @@ func (l *testLink) request(ctx context.Context, method, _, path string, body []b
 	case r.URL.Path == contentPath:
 		server.sendWhole(w, r)
 	case l.isOld:
-		return nil, errPeerTooOld
+		return nil, peercall.ErrTooOld
 	case r.URL.Path == presencePath:
 		server.sendPresence(w, r)
 	default:

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -252,16 +253,16 @@ func (d *driver) servePeers() {
 	deps := d.deps
 	deps.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
 	deps.Handle(partialPath, base.Peer, http.HandlerFunc(d.handleUpdate))
-	deps.Handle(statusPath, base.Peer, jsonHandler(d.localStatus))
-	deps.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
-	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
-	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
-	deps.Handle(countsPath, base.Peer, jsonHandler(d.localCounts))
-	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
-	deps.Handle(pagePath, base.Peer, jsonHandler(d.oldPages.askLocal))
-	deps.Handle(sitePath, base.Peer, jsonHandler(d.newSiteCheck().askLocal))
-	deps.Handle(oldPagePath, base.Peer, jsonHandler(d.oldPages.lookUp))
-	deps.Handle(finalPagePath, base.Peer, jsonHandler(d.finalPages.recall))
+	deps.Handle(statusPath, base.Peer, peercall.Handler(d.localStatus))
+	deps.Handle(preflightPath, base.Peer, peercall.Handler(d.localPreflight))
+	deps.Handle(beginPath, base.Peer, peercall.Handler(d.handleBegin))
+	deps.Handle(startPath, base.Peer, peercall.Handler(d.handleStart))
+	deps.Handle(countsPath, base.Peer, peercall.Handler(d.localCounts))
+	deps.Handle(processesPath, base.Peer, peercall.Handler(d.localProcesses))
+	deps.Handle(pagePath, base.Peer, peercall.Handler(d.oldPages.askLocal))
+	deps.Handle(sitePath, base.Peer, peercall.Handler(d.newSiteCheck().askLocal))
+	deps.Handle(oldPagePath, base.Peer, peercall.Handler(d.oldPages.lookUp))
+	deps.Handle(finalPagePath, base.Peer, peercall.Handler(d.finalPages.recall))
 	content := d.contentServer()
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
 	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/disk"
@@ -112,7 +113,7 @@ func (a *apps) collectFailed(ctx context.Context, name string) []failedVersion {
 	now := a.rollouts.snapshot()
 	nodes := slices.DeleteFunc(append([]string{a.local.NodeName}, a.peers.members(a.peers.view()).up...),
 		func(node string) bool { return slices.Contains(now.foreignNodes, node) })
-	lists, _ := callNodes(ctx, a.peers, nodes, failedPath, a.serveFailed, name)
+	lists, _ := peercall.CallAll(ctx, a.peers, nodes, failedPath, a.serveFailed, name)
 	r := rolloutFor(now.Rollouts, a.subject(name))
 	return mergeFailed(slices.Concat(slices.Collect(maps.Values(lists))...), &r)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -107,7 +108,7 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 		watchers.Go(func() {
 			q := cursor.request(r, node)
 			q.Wait = true
-			response, err := callNode(ctx, p.peerClient, node, outputPath, p.serveOutput, q)
+			response, err := peercall.Call(ctx, p.peerClient, node, outputPath, p.serveOutput, q)
 			if err != nil || response.Next == q.After {
 				return
 			}
@@ -134,7 +135,7 @@ func (p *Part) collectOutput(
 	for i, node := range nodes {
 		requests.Go(func() {
 			q := cursor.request(r, node)
-			responses[i], errs[i] = callNode(ctx, p.peerClient, node, outputPath, p.serveOutput, q)
+			responses[i], errs[i] = peercall.Call(ctx, p.peerClient, node, outputPath, p.serveOutput, q)
 		})
 	}
 	requests.Wait()
@@ -151,7 +152,7 @@ func (p *Part) collectOutput(
 		switch {
 		case errs[i] == nil:
 			next.Nodes[node] = responses[i].Next
-		case next.Ended && !errors.Is(errs[i], errPeerTooOld): // Nodes with an older daemon store no output.
+		case next.Ended && !errors.Is(errs[i], peercall.ErrTooOld): // Nodes with an older daemon store no output.
 			lines = []string{"[its output cannot be fetched: " + base.OneLine(errs[i].Error()) + "]"}
 		default:
 			lines = nil // The next request tries again.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/transit"
@@ -90,9 +91,9 @@ func (k *keptCopier) sendOffer(ctx context.Context, offer keptOffer) error {
 	peers := slices.DeleteFunc(d.members(d.view()).up, func(node string) bool {
 		return slices.Contains(d.snapshot().foreignNodes, node)
 	})
-	receipts, failures := callNodes(ctx, d.peerClient, peers, keptPath, k.receiveOffer, offer)
+	receipts, failures := peercall.CallAll(ctx, d.peerClient, peers, keptPath, k.receiveOffer, offer)
 	for node, err := range failures {
-		if !errors.Is(err, errPeerTooOld) { // An older daemon copies nothing, so a wait would be in vain.
+		if !errors.Is(err, peercall.ErrTooOld) { // An older daemon copies nothing, so a wait would be in vain.
 			receipts[node] = keptReceipt{Pending: versionNumbers(offer.Versions), Reason: err.Error()}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -29,7 +30,7 @@ func (c clusterStatus) openMigrations(subject rollout.Subject) map[string]rollou
 // unreachedMajority returns the sorted names of the members that do not respond, if they are more than half of all.
 func (c clusterStatus) unreachedMajority() (silent []string) {
 	for _, node := range slices.Sorted(maps.Keys(c.unreachable)) {
-		if err := c.unreachable[node]; !errors.Is(err, errPeerTooOld) && !errors.Is(err, errForeignCluster) {
+		if err := c.unreachable[node]; !errors.Is(err, peercall.ErrTooOld) && !errors.Is(err, errForeignCluster) {
 			silent = append(silent, node)
 		}
 	}

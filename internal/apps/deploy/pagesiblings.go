@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/transit"
@@ -128,7 +129,7 @@ func (d *driver) askFinalPage(ctx context.Context, name process.Namespec, origin
 	}
 	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	response, err := callNode(ctx, d.oldPages.peers, node.Nick, finalPagePath, d.finalPages.recall, pageQuery{Replica: name})
+	response, err := peercall.Call(ctx, d.oldPages.peers, node.Nick, finalPagePath, d.finalPages.recall, pageQuery{Replica: name})
 	if err != nil {
 		return nil
 	}

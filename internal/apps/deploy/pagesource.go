@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -127,7 +128,7 @@ func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollou
 	defer cancel()
 	turn := max(slices.Index(r.Nodes, o.deps.NodeName), 0)
 	for _, nick := range slices.Backward(r.Nodes[:turn]) {
-		page, err := callNode(ctx, o.peers, nick, oldPagePath, o.lookUp, id.key())
+		page, err := peercall.Call(ctx, o.peers, nick, oldPagePath, o.lookUp, id.key())
 		if err == nil && page.Rollout == r.ID && page.Series.Streak > 0 {
 			return page.Series
 		}
@@ -197,7 +198,7 @@ func (o *oldPages) askReplicas(
 func (o *oldPages) askNode(ctx context.Context, nick string, q pageQuery) *rollout.PageResponse {
 	ctx, cancel := transit.WithTimeout(ctx, pageTimeout+peerTimeout)
 	defer cancel()
-	response, err := callNode(ctx, o.peers, nick, pagePath, o.askLocal, q)
+	response, err := peercall.Call(ctx, o.peers, nick, pagePath, o.askLocal, q)
 	if err != nil {
 		return nil
 	}

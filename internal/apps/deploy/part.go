@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -85,9 +86,9 @@ func (p *Part) Open() error {
 	}
 	if deps.Cluster != nil {
 		p.servePeers()
-		deps.Handle(keptPath, base.Peer, jsonHandler(p.copier.receiveOffer))
-		deps.Handle(failedPath, base.Peer, jsonHandler(p.apps.serveFailed))
-		deps.Handle(outputPath, base.Peer, jsonHandler(p.serveOutput))
+		deps.Handle(keptPath, base.Peer, peercall.Handler(p.copier.receiveOffer))
+		deps.Handle(failedPath, base.Peer, peercall.Handler(p.apps.serveFailed))
+		deps.Handle(outputPath, base.Peer, peercall.Handler(p.serveOutput))
 	}
 	return nil
 }

@@ -2,16 +2,15 @@ package deploy
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -45,13 +44,9 @@ const (
 const (
 	// peerTimeout is how long a node may take to accept an update or to return its status.
 	peerTimeout = transit.MinTimeout
-	// maxResponseBytes limits the size of a response from another node.
-	maxResponseBytes = 32 << 20
 	// The delay between attempts to send an update doubles from firstRetry up to lastRetry.
 	firstRetry, lastRetry = 50 * time.Millisecond, 2 * time.Second
 )
-
-var errPeerTooOld = errors.New("its release of supvisors does not support roll-outs: upgrade it")
 
 // peerClient knows the other nodes, and sends requests to them.
 type peerClient struct {
@@ -132,69 +127,11 @@ func (c peerClient) identifier(nick string) string {
 	return ""
 }
 
-// jsonHandler returns a handler that serves f to other nodes with JSON bodies. It sends the response header
-// before it calls f, so that f may run for a long time.
-func jsonHandler[Q, A any](f func(context.Context, Q) A) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var q Q
-		if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		rc := http.NewResponseController(w)
-		_ = rc.SetReadDeadline(time.Time{}) // An error means that the connection has no deadline to clear.
-		_ = rc.SetWriteDeadline(time.Time{})
-		if rc.Flush() == nil {
-			_ = json.NewEncoder(w).Encode(f(r.Context(), q)) // An error means that the caller has disconnected.
-		}
-	})
-}
+// IsSelf implements peercall.Client.
+func (c peerClient) IsSelf(nick string) bool { return nick == c.self }
 
-// callNode sends q to an endpoint of a node and decodes the response. For the local node, it calls here
-// directly.
-func callNode[Q, A any](
-	ctx context.Context, c peerClient, node, path string, here func(context.Context, Q) A, q Q,
-) (response A, err error) {
-	if node == c.self {
-		return here(ctx, q), nil
-	}
-	body, err := json.Marshal(q)
-	if err != nil {
-		return response, err
-	}
-	resp, err := c.requestPeer(ctx, http.MethodPost, node, path, body)
-	if err != nil {
-		return response, err
-	}
-	defer resp.Close()
-	return response, json.NewDecoder(io.LimitReader(resp, maxResponseBytes)).Decode(&response)
-}
-
-// callNodes calls several nodes concurrently. Each node appears either in the responses or in the errors.
-func callNodes[Q, A any](
-	ctx context.Context, c peerClient, nodes []string, path string, here func(context.Context, Q) A, q Q,
-) (map[string]A, map[string]error) {
-	responses := map[string]A{}
-	failures := map[string]error{}
-	var mu sync.Mutex
-	var all sync.WaitGroup
-	for _, node := range nodes {
-		all.Go(func() {
-			response, err := callNode(ctx, c, node, path, here, q)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				failures[node] = err
-			} else {
-				responses[node] = response
-			}
-		})
-	}
-	all.Wait()
-	return responses, failures
-}
-
-func (c peerClient) requestPeer(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
+// RequestPeer implements peercall.Client.
+func (c peerClient) RequestPeer(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
 	resp, err := c.cluster.Request(ctx, method, c.identifier(nick), path, body)
 	switch {
 	case err != nil:
@@ -202,7 +139,7 @@ func (c peerClient) requestPeer(ctx context.Context, method, nick, path string, 
 	case resp.StatusCode == http.StatusOK:
 		return resp.Body, nil
 	case resp.StatusCode == http.StatusNotFound:
-		err = errPeerTooOld
+		err = peercall.ErrTooOld
 	case resp.StatusCode == http.StatusForbidden:
 		err = node.Forbidden(resp)
 	default:

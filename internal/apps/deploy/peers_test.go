@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
@@ -37,7 +38,7 @@ func TestAbsenceIsDescribedWithoutURL(t *testing.T) {
 	for want, err := range map[string]error{
 		"it does not respond: the request has timed out": post(context.DeadlineExceeded),
 		"it does not respond: connection refused":        post(syscall.ECONNREFUSED),
-		errPeerTooOld.Error():                            errPeerTooOld,
+		peercall.ErrTooOld.Error():                       peercall.ErrTooOld,
 	} {
 		if got := describeAbsence(err); got != want {
 			t.Errorf("got %q, want %q", got, want)

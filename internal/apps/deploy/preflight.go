@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -158,7 +159,7 @@ func (d *driver) preflightCluster(
 	q.ChecksFeatures = true
 	lacking := d.findMissingFeatures(ctx, c, q)
 	nodes := slices.Collect(maps.Keys(c.nodes))
-	preflights, missing := callNodes(ctx, d.peerClient, nodes, preflightPath, d.localPreflight, q)
+	preflights, missing := peercall.CallAll(ctx, d.peerClient, nodes, preflightPath, d.localPreflight, q)
 	maps.Copy(missing, c.unreachable)
 	t := &draftOrder{
 		preflights: preflights,
@@ -294,7 +295,7 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	defer cancel()
 	clock := d.deps.Scheduler.CommandClock()
 	q.Clock = clock.Next(time.Now().UnixMicro())
-	v, err := callNode(response, d.peerClient, master, beginPath, d.handleBegin, q)
+	v, err := peercall.Call(response, d.peerClient, master, beginPath, d.handleBegin, q)
 	switch {
 	case err != nil:
 		return v.Rollout, failedFault("the Master %s does not respond: %v; the roll-out may have begun", master, err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/apps/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
@@ -68,7 +69,7 @@ func (s rolloutRequests) countElsewhere(ctx context.Context, program process.Nam
 	defer cancel()
 	d := s.driver
 	q := countsQuery{Program: program, Version: s.rollout.To.Number}
-	responses, _ := callNodes(ctx, d.peerClient, d.members(d.view()).up, countsPath, d.localCounts, q)
+	responses, _ := peercall.CallAll(ctx, d.peerClient, d.members(d.view()).up, countsPath, d.localCounts, q)
 	sums := map[string]route.ReplicaCounts{}
 	for node, response := range responses {
 		if !response.IsStale {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/apps/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
@@ -43,7 +44,7 @@ type replicaMeter struct {
 
 // update records the counts that the replica's node has sent. A node with an older release reports no requests.
 func (m *replicaMeter) update(response countsResponse, err error) {
-	hasCallFailed := err != nil && !errors.Is(err, errPeerTooOld)
+	hasCallFailed := err != nil && !errors.Is(err, peercall.ErrTooOld)
 	m.isStale = response.IsStale || hasCallFailed
 	if m.isStale {
 		return
@@ -94,7 +95,7 @@ func (s *restartRequests) read(ctx context.Context, meters ...*replicaMeter) {
 	defer cancel()
 	d := s.soak.driver
 	q := countsQuery{Program: s.soak.Program, Version: s.soak.Replica.Info.Replica.Version}
-	responses, failures := callNodes(ctx, d.peerClient, nodes, countsPath, d.localCounts, q)
+	responses, failures := peercall.CallAll(ctx, d.peerClient, nodes, countsPath, d.localCounts, q)
 	for _, m := range meters {
 		m.update(responses[m.replica.Nick], failures[m.replica.Nick])
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -39,9 +40,9 @@ func pageWaitOf(cfg *config.Config, spec *process.Spec) time.Duration {
 func (s siteCheck) askNode(ctx context.Context, r cluster.ReplicaView) *siteReply {
 	ctx, cancel := transit.WithTimeout(ctx, 2*pageTimeout+peerTimeout)
 	defer cancel()
-	reply, err := callNode(ctx, s.pages.peers, r.Nick, sitePath, s.askLocal, frontPageQuery(r))
+	reply, err := peercall.Call(ctx, s.pages.peers, r.Nick, sitePath, s.askLocal, frontPageQuery(r))
 	switch {
-	case errors.Is(err, errPeerTooOld):
+	case errors.Is(err, peercall.ErrTooOld):
 		return s.askOlderNode(ctx, r)
 	case err != nil:
 		return nil

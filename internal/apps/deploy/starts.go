@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -167,8 +168,8 @@ func (d *driver) requestStarts(ctx context.Context, q startRequest) (startRespon
 	if master == "" {
 		return startResponse{}, errors.New("the cluster has no Master")
 	}
-	response, err := callNode(ctx, d.peerClient, master, startPath, d.handleStart, q)
-	if errors.Is(err, errPeerTooOld) {
+	response, err := peercall.Call(ctx, d.peerClient, master, startPath, d.handleStart, q)
+	if errors.Is(err, peercall.ErrTooOld) {
 		response = d.handleStart(ctx, q)
 		err = nil
 	}
@@ -222,7 +223,7 @@ func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string)
 	defer cancel()
 	down := d.members(d.view()).down
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(down, node) })
-	actual, _ := callNodes(ctx, d.peerClient, nodes, processesPath, d.localProcesses, scope)
+	actual, _ := peercall.CallAll(ctx, d.peerClient, nodes, processesPath, d.localProcesses, scope)
 	watch := d.deps.Cluster.Watch(clusternode.ViewQueue)
 	defer watch.Close()
 	for node, processes := range actual {

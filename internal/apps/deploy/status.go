@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -108,7 +109,8 @@ func (d *driver) collectStatusFor(ctx context.Context, name string) clusterStatu
 	defer cancel()
 	c := clusterStatus{members: d.members(d.view())}
 	self := d.deps.NodeName
-	c.nodes, c.unreachable = callNodes(ctx, d.peerClient, append([]string{self}, c.up...), statusPath, d.localStatus, q)
+	asked := append([]string{self}, c.up...)
+	c.nodes, c.unreachable = peercall.CallAll(ctx, d.peerClient, asked, statusPath, d.localStatus, q)
 	for _, node := range c.down {
 		c.unreachable[node] = errors.New("it is down")
 	}
