@@ -11,7 +11,6 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/state/history/crash"
@@ -75,8 +74,7 @@ func NewPart(deps Deps) *Part {
 	p := &Part{driver: driver{localNode: local, peerClient: peers, deps: &deps, stop: stop}}
 	p.fetcher = fetcher{peers: peers, snapshot: p.snapshot, openLocal: p.openAnyContent}
 	p.commands = commandRunner{local: local, peers: peers, scheduler: deps.Scheduler, children: deps.Children}
-	p.finalPages = finalPages{deps: &deps, byReplica: map[process.Namespec]finalPage{}}
-	p.oldPages = oldPages{deps: &deps, peers: peers, byPage: map[string]oldPage{}}
+	p.pages = p.newPageJudge()
 	p.kinds = p.connectKinds()
 	return p
 }

@@ -21,8 +21,8 @@
 // Tasks. A node fetches a version (content*.go), runs its commands (command.go and migration.go), and switches to it
 // (trials.go and replica*.go). rollback.go undoes the switch, and catchup.go serves a node that was away.
 //
-// Verdicts. judges.go decides whether a new version works. page*.go compare its front page with the old one,
-// request*.go weigh the visitors' failed requests, and restart*.go apply the same to a restart with changed secrets.
+// Verdicts. judges.go decides whether a new version works. Package pages compares its front page with the old
+// one, request*.go weigh the visitors' failed requests, and restart*.go apply both to a restart with changed secrets.
 //
 // Protection of data. appdata.go, appshared.go and appwritten.go keep a deploy from leaving an app's files behind.
 // displaced.go and kept*.go preserve versions that would otherwise be lost.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/pages"
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -44,8 +45,7 @@ type driver struct {
 	handedOver *handover
 	fetcher    fetcher
 	commands   commandRunner
-	oldPages   oldPages
-	finalPages finalPages
+	pages      *pages.Judge
 
 	mu      sync.Mutex
 	core    *rollout.Core
@@ -259,10 +259,7 @@ func (d *driver) servePeers() {
 	deps.Handle(startPath, base.Peer, peercall.Handler(d.handleStart))
 	deps.Handle(countsPath, base.Peer, peercall.Handler(d.localCounts))
 	deps.Handle(processesPath, base.Peer, peercall.Handler(d.localProcesses))
-	deps.Handle(pagePath, base.Peer, peercall.Handler(d.oldPages.askLocal))
-	deps.Handle(sitePath, base.Peer, peercall.Handler(d.newSiteCheck().askLocal))
-	deps.Handle(oldPagePath, base.Peer, peercall.Handler(d.oldPages.lookUp))
-	deps.Handle(finalPagePath, base.Peer, peercall.Handler(d.finalPages.recall))
+	d.pages.ServePeers(func(path string, h http.Handler) { deps.Handle(path, base.Peer, h) })
 	content := d.contentServer()
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
 	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))

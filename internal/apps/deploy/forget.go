@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/apps/rollout"
@@ -31,7 +30,7 @@ func (d *driver) forgetFinished(now *snapshot) {
 			absent = append(absent, r)
 		}
 	}
-	d.oldPages.retain(unfinished)
+	d.pages.Retain(unfinished)
 	slices.SortFunc(absent, func(a, b *rollout.Rollout) int {
 		return cmp.Or(cmp.Compare(b.ID.StartedAt, a.ID.StartedAt), cmp.Compare(b.Clock, a.Clock))
 	})
@@ -39,13 +38,6 @@ func (d *driver) forgetFinished(now *snapshot) {
 		delete(now.replaced, r.Subject)
 		d.commands.output.discard(r.Subject)
 	}
-}
-
-// retain forgets the responses for all other roll-outs than the given ones.
-func (o *oldPages) retain(rollouts map[rollout.ID]bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	maps.DeleteFunc(o.byPage, func(_ string, page oldPage) bool { return !rollouts[page.Rollout] })
 }
 
 // forgetNodes removes the reports of former cluster members from the roll-out core.

@@ -3,7 +3,6 @@ package deploy
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/testutil/formattest"
 )
 
@@ -29,7 +28,4 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[outputRequest](t, "output-request")
 	formattest.Check[outputResponse](t, "output-response")
 	formattest.Check[outputCursor](t, "output-cursor")
-	formattest.Check[pageQuery](t, "page-query")
-	formattest.Check[siteReply](t, "site-reply")
-	formattest.Check[rollout.PageResponse](t, "page-response")
 }

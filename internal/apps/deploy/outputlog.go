@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 )
 
 const (
@@ -91,7 +93,7 @@ func (s *lineSplitter) flush() {
 }
 
 func (s *lineSplitter) take() string {
-	line := escapeControls(string(bytes.ToValidUTF8(s.partial, []byte("?"))))
+	line := progress.EscapeControls(string(bytes.ToValidUTF8(s.partial, []byte("?"))))
 	s.partial = s.partial[:0]
 	return line
 }

@@ -2,13 +2,11 @@ package deploy
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
-	"github.com/supvisors/supvisors/internal/process"
 )
 
 // This file tells the user if a failed roll-out leaves the site with a bad page.
@@ -23,7 +21,7 @@ func (d *driver) describeRestoredSite(ctx context.Context, r *rollout.Rollout) [
 	first := slices.IndexFunc(r.Nodes, r.TakesPart)
 	isLastToReturn := r.Phase == rollout.RollingBack && first >= 0 && r.Nodes[first] == d.deps.NodeName
 	if len(notes) == 0 && isLastToReturn {
-		for _, page := range d.oldPages.listBad(ctx, r) {
+		for _, page := range limitLines(d.pages.ListBadPages(ctx, r)) {
 			notes = append(notes, progress.Message("warning: the restored version has a bad page: "+page))
 		}
 	}
@@ -39,37 +37,9 @@ func (d *driver) adviseOnBadPages(ctx context.Context, r *rollout.Rollout, err e
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	pages := d.oldPages.listBad(ctx, r)
+	pages := limitLines(d.pages.ListBadPages(ctx, r))
 	if len(pages) == 0 {
 		return err
 	}
 	return progress.WithAdvice(err, "The version in use has a bad page: "+strings.Join(pages, "; ")+". "+forwardAdvice)
-}
-
-// listBad requests the front pages of the version from before a roll-out, and describes the bad ones.
-func (o *oldPages) listBad(ctx context.Context, r *rollout.Rollout) (pages []string) {
-	for _, change := range r.Replicas {
-		if change.Before == nil || !change.Before.HasDomain {
-			continue
-		}
-		if fault := o.findFault(ctx, r, change.Program); fault != "" {
-			pages = append(pages, fmt.Sprintf("the front page of %s %s", change.Program, fault))
-		}
-	}
-	return limitLines(pages)
-}
-
-// findFault returns "" if the old front page of a program is good, or if no replica can be asked.
-func (o *oldPages) findFault(ctx context.Context, r *rollout.Rollout, program process.Namespec) string {
-	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), program, r.To.Number) {
-		q := pageQuery{Replica: replica.Name, Version: replica.Info.Replica.Version}
-		switch response := o.askNode(ctx, replica.Nick, q); {
-		case response == nil:
-		case !response.IsGood():
-			return "gives " + response.String()
-		default:
-			return ""
-		}
-	}
-	return ""
 }

@@ -63,8 +63,8 @@ func (p *Part) Open() error {
 		p.retrySpared()
 	})
 	deps.OnRestart(p.checkReload)
-	deps.SetPageGate(p.judgeStart)
-	deps.AddDrain(p.finalPages.record)
+	deps.SetPageGate(p.pages.JudgeStart)
+	deps.AddDrain(p.pages.RecordFinalPage)
 	deps.Handle(uploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.Handle(appUploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.AddProblems(p.problems)
@@ -158,7 +158,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.announceResults()
 	p.spawn(p.followCluster)
 	p.spawn(p.followSoaks)
-	p.spawn(func() { p.newSiteCheck().followBadPages(p.ctx) })
+	p.spawn(func() { p.pages.SiteCheck().FollowBadPages(p.ctx) })
 	p.spawn(p.runRetries)
 	select {
 	case <-ctx.Done():

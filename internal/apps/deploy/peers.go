@@ -35,10 +35,6 @@ const (
 	keptPath      = "/cluster/rollout/kept"
 	startPath     = "/cluster/rollout/start"
 	processesPath = "/cluster/rollout/processes"
-	pagePath      = "/cluster/rollout/page"
-	finalPagePath = "/cluster/rollout/final-page"
-	sitePath      = "/cluster/rollout/site"
-	oldPagePath   = "/cluster/rollout/old-page"
 )
 
 const (

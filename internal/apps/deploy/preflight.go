@@ -339,7 +339,7 @@ func (d *driver) handleBegin(ctx context.Context, q beginRequest) (v beginRespon
 		d.completeOrder(ctx, &q.Order)
 	}
 	if !q.Abort && !q.Order.SkipsSiteCheck() {
-		q.Order.PagesBefore = d.newSiteCheck().askBefore(ctx, d.listProgramsOf(q.Order.Subject))
+		q.Order.PagesBefore = d.pages.SiteCheck().AskBefore(ctx, d.listProgramsOf(q.Order.Subject))
 	}
 	d.wake()
 	// After a timeout, the call to the core below returns the reason why the roll-out cannot start.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/pages"
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/apps/ingress/traffic"
@@ -113,7 +114,7 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	baseline, outcomes := s.driver.deps.Traffic.Baseline(ctx, old, s.rollout.From.Number, began)
 	tally.OldShare = baseline.Share()
 	tally.OldEnded, tally.OldFailed = baseline.Rollout.Requests, baseline.Rollout.Failed
-	tally.OldIsServing = len(findOldReplicas(s.driver.deps.Scheduler.View(), old, s.rollout.To.Number)) > 0
+	tally.OldIsServing = len(pages.FindOldReplicas(s.driver.deps.Scheduler.View(), old, s.rollout.To.Number)) > 0
 	tally.OldHasTimeouts = outcomes.HasTimeouts
 	tally.OldHasSuccesses = outcomes.HasSuccesses()
 	tally.OldServed = outcomes.Served()
@@ -121,7 +122,7 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	tally.SlowShare = outcomes.SlowShare()
 	tally.IgnoresAbandoned = outcomes.IsEstimate
 	hasFailures := tally.Failed+tally.Elsewhere.Failed > 0
-	tally.IsInMaintenance = hasFailures && s.driver.newPageTrial(s.rollout).isInMaintenance(ctx, tally.Program)
+	tally.IsInMaintenance = hasFailures && s.driver.pages.NewTrial(s.rollout).IsInMaintenance(ctx, tally.Program)
 }
 
 func (s rolloutRequests) announceWait(what string) {

@@ -15,6 +15,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
+// maxMeteredReplicas limits the old replicas whose requests a restart counts.
+const maxMeteredReplicas = 5
+
 // countsQuery asks a node for the requests to its replicas of one version.
 type countsQuery struct {
 	Program process.Namespec `json:"program"`
@@ -74,7 +77,7 @@ type restartRequests struct {
 func newRestartRequests(ctx context.Context, soak restartSoak) *restartRequests {
 	s := &restartRequests{soak: soak, soaked: &replicaMeter{replica: soak.Replica}}
 	old := soak.findOldReplicas()
-	for _, r := range old[:min(len(old), maxAskedSiblings)] {
+	for _, r := range old[:min(len(old), maxMeteredReplicas)] {
 		s.old = append(s.old, &replicaMeter{replica: r})
 	}
 	version := soak.Replica.Info.Replica.Version

@@ -78,43 +78,14 @@ func (s restartSoak) judge(ctx context.Context, length time.Duration) error {
 	requests := newRequestJudge([]process.Namespec{s.Program}, newRestartRequests(ctx, s))
 	soaking, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
-	first := s.askPage(ctx, s.Replica)
+	judgePage := s.driver.pages.BeginRestartSoak(ctx, s.Soak, s.web, s.findOldReplicas)
 	if err := requests.watch(ctx, soaking.Done()); err != nil {
 		return err
 	}
-	if err := requests.conclude(ctx, nil); err != nil || first == nil {
+	if err := requests.conclude(ctx, nil); err != nil {
 		return err
 	}
-	return s.judgePage(ctx, *first)
-}
-
-// judgePage compares the page with that of an old replica, or else with the response from the beginning of the soak.
-func (s restartSoak) judgePage(ctx context.Context, first rollout.PageResponse) error {
-	c := pageCheck{PageComparison: rollout.PageComparison{Program: s.Program, URL: s.web.MainEntry().URL()}}
-	c.Old = rollout.SeriesOfServing(&first)
-	c.askOld = func(ctx context.Context) rollout.PageSeries {
-		if old := s.findOldReplicas(); len(old) > 0 {
-			return rollout.SeriesOfServing(s.askPage(ctx, old[0]))
-		}
-		return rollout.SeriesOfServing(&first)
-	}
-	c.askNew = func(ctx context.Context) rollout.PageResponse {
-		if response := s.askPage(ctx, s.Replica); response != nil {
-			return *response
-		}
-		return first // A node that does not answer is no evidence against the secrets.
-	}
-	return c.conclude(ctx)
-}
-
-// askPage returns nil if the program has no front page, or the node of the replica could not be asked.
-func (s restartSoak) askPage(ctx context.Context, r cluster.ReplicaView) *rollout.PageResponse {
-	page, exists := s.web.FrontPage()
-	if !exists {
-		return nil
-	}
-	q := pageQuery{Replica: r.Name, Version: r.Info.Replica.Version, Entry: page}
-	return s.driver.oldPages.askNode(ctx, r.Nick, q)
+	return judgePage(ctx)
 }
 
 // findOldReplicas returns the replicas that serve with older secrets.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/deploy/pages"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -15,7 +16,7 @@ import (
 type handover struct {
 	Trials map[rollout.Subject]trialOrigin `json:"trials,omitempty"`
 	// OldPages has the responses of old versions, which may have stopped, by program.
-	OldPages map[string]oldPage `json:"old_pages,omitempty"`
+	OldPages map[string]pages.OldPage `json:"old_pages,omitempty"`
 }
 
 // trialOrigin is the state of the node's processes just before the node started to try a new version.
@@ -39,7 +40,7 @@ func (p *Part) Freeze(context.Context) (json.RawMessage, error) {
 		trial := p.snapshot().Inventories[subject].Trial
 		return trial == nil || trial.Rollout != origin.Rollout
 	})
-	return json.Marshal(handover{Trials: trials, OldPages: p.oldPages.save()})
+	return json.Marshal(handover{Trials: trials, OldPages: p.pages.Save()})
 }
 
 // Thaw implements base.Freezer. An older daemon hands over no state, so its interrupted tasks count as failed.
@@ -54,7 +55,7 @@ func (d *driver) restoreTrials() {
 	if d.handedOver == nil {
 		return
 	}
-	maps.Copy(d.oldPages.byPage, d.handedOver.OldPages)
+	d.pages.Restore(d.handedOver.OldPages)
 	for subject, origin := range d.handedOver.Trials {
 		d.origins[subject], d.runningBefore[subject] = origin, map[process.Namespec]bool{}
 		for _, ns := range origin.Ran {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/config"
 )
@@ -100,7 +101,7 @@ func (t *draftOrder) warnOfHiddenChanges(ctx context.Context, upload, older *arc
 	if err != nil || total == 0 {
 		return err
 	}
-	list := strings.ReplaceAll(escapeControls(strings.Join(names, ", ")), "\n", `\n`)
+	list := strings.ReplaceAll(progress.EscapeControls(strings.Join(names, ", ")), "\n", `\n`)
 	if total > len(names) {
 		list += fmt.Sprintf(" and %d more", total-len(names))
 	}

@@ -2,21 +2,11 @@ package deploy
 
 import (
 	"context"
-	"sync"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
-	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/settings"
-	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 )
-
-// This file runs the site check of a roll-out, and ends the problems that site checks have raised.
-
-// badPagePause is the pause between two requests for a page whose problem stands.
-const badPagePause = 2 * time.Second
 
 func (d *driver) listProgramsOf(app rollout.Subject) (programs []process.Namespec) {
 	for _, p := range d.deps.Scheduler.View().ProgramsOf(app.Name()) {
@@ -34,54 +24,10 @@ func (d *driver) checkSite(ctx context.Context, r *rollout.Rollout) rollout.Outc
 			before = append(before, rollout.PageBefore{Program: program, Response: *response})
 		}
 	}
-	result, err := d.newSiteCheck().conclude(ctx, programs, before)
-	o := rollout.Outcome{Err: err, Failing: limitLines(result.failures)}
-	for _, text := range limitLines(result.warnings) {
+	result, err := d.pages.SiteCheck().Conclude(ctx, programs, before)
+	o := rollout.Outcome{Err: err, Failing: limitLines(result.Failures)}
+	for _, text := range limitLines(result.Warnings) {
 		o.Notes = append(o.Notes, progress.Message("warning: "+text))
 	}
 	return o
-}
-
-// followBadPages requests each page whose problem stands, and ends the problem when the page serves. No timer runs while
-// there is no such page.
-func (s siteCheck) followBadPages(ctx context.Context) {
-	watch := s.deps.Scheduler.Watch(1)
-	defer watch.Close()
-	for ctx.Err() == nil {
-		records := listFollowedPages(s.deps.Scheduler.View())
-		if len(records) == 0 {
-			select {
-			case <-watch.C:
-			case <-ctx.Done():
-			}
-			continue
-		}
-		var all sync.WaitGroup
-		for _, record := range records {
-			all.Go(func() { s.endProblemIfServing(ctx, record) })
-		}
-		all.Wait()
-		wakeup.Sleep(ctx, badPagePause)
-	}
-}
-
-// listFollowedPages returns the BadPage records whose pages this node must poll. The Master polls all of them. Because
-// the Master may run an older release, each node also polls the pages whose records it has written.
-func listFollowedPages(v *cluster.View) (records []settings.Record) {
-	for _, p := range v.Programs {
-		record, stands := v.FindBadPage(p)
-		if stands && (v.Master() == v.Self || record.Node == v.Self.Identifier) {
-			records = append(records, record)
-		}
-	}
-	return records
-}
-
-func (s siteCheck) endProblemIfServing(ctx context.Context, record settings.Record) {
-	_, replicas := s.findReplicas(process.Namespec{Group: record.Application, Process: record.Name})
-	if replies := s.askReplicas(ctx, replicas); len(replies) > 0 && replies[0].Page.Serves() {
-		// With this timestamp, a record from a site check that has failed in the meantime overrides the removal.
-		removal := settings.Record{Key: record.Key, IsRemoved: true}
-		s.store(ctx, cluster.ChangeSettings{Records: []settings.Record{removal}, Clock: record.Clock + 1})
-	}
 }

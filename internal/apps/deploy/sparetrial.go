@@ -100,7 +100,8 @@ func (s *spareTrial) proveOptional(ctx context.Context, change cluster.ReplicaCh
 // could take the pid file or the fixed port of a replica that has just stopped.
 func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, reason string) {
 	d, subject, name := s.driver, s.rollout.Subject, change.SpareName()
-	warning := fmt.Sprintf("warning: the roll-out continues without the spare %s: %s", name, escapeControls(reason))
+	warning := fmt.Sprintf("warning: the roll-out continues without the spare %s: %s",
+		name, progress.EscapeControls(reason))
 	d.dispatch(func(c *rollout.Core) {
 		c.NoteWait(subject, progress.Message(warning))
 		c.DropSpare(subject, name.String())

@@ -155,7 +155,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	spares := &spareTrial{driver: d, rollout: r, trial: trial}
 	spares.register(ctx)
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
-	trial.pages.askOldVersion(ctx, trial.Trial)
+	trial.pages.AskOldVersion(ctx, trial.Trial)
 	err := d.beginTrial(ctx, k, t, trial)
 	if err == nil || r.IsFinal {
 		err = k.activate(t, trial.Trial)
@@ -190,13 +190,13 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	result := trial.Result()
 	warnings := progress.Messages(d.warnAboutChecks(ctx, result.Checked)...)
-	pages := trial.pages.describe(ctx, result.Checked)
+	pageNotes := limitNotes(trial.pages.Describe(ctx, result.Checked))
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	requests := trial.requests.describe(ctx, true)
 	sharing := d.describeData(ctx, r, former)
 	return rollout.Outcome{
-		Notes:   slices.Concat(d.describeTrial(k, r, result, templates), requests, pages, warnings, sharing),
+		Notes:   slices.Concat(d.describeTrial(k, r, result, templates), requests, pageNotes, warnings, sharing),
 		Checked: len(result.Checked) + len(templates),
 	}
 }
@@ -280,7 +280,8 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if len(checked) > 0 {
 		summary := progress.Summarize(newAction(progress.Checked, processNames(checked)))
 		warnings := progress.Messages(d.warnAboutChecks(ctx, checked)...)
-		outcome.Notes = slices.Concat([]progress.Note{summary}, outcome.Notes, trial.pages.describe(ctx, checked), warnings)
+		pageNotes := limitNotes(trial.pages.Describe(ctx, checked))
+		outcome.Notes = slices.Concat([]progress.Note{summary}, outcome.Notes, pageNotes, warnings)
 		outcome.Checked = len(checked)
 	}
 	return outcome

@@ -17,6 +17,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/git"
@@ -145,18 +146,18 @@ func writeJSON(w http.ResponseWriter, value any) {
 // has not succeeded, "" if it has.
 func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started ops.StartedDeploy) string {
 	written := map[string]bool{}
-	progress := ops.RolloutOutput{Rollout: started.Rollout}
+	latest := ops.RolloutOutput{Rollout: started.Rollout}
 	for {
-		r := progress.Rollout
+		r := latest.Rollout
 		var text strings.Builder
-		for _, line := range progress.Output {
-			text.WriteString(escapeControls(line.Node+" | "+line.Text) + "\n")
+		for _, line := range latest.Output {
+			text.WriteString(progress.EscapeControls(line.Node+" | "+line.Text) + "\n")
 		}
 		for _, line := range r.Lines {
 			if !written[line] {
 				written[line] = true
 				line = started.Disclosures.Apply(line)
-				text.WriteString(strings.ReplaceAll(escapeControls(line), "\n", "\n    ") + "\n")
+				text.WriteString(strings.ReplaceAll(progress.EscapeControls(line), "\n", "\n    ") + "\n")
 			}
 		}
 		if text.Len() == 0 {
@@ -170,27 +171,11 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started o
 			return cmp.Or(r.Text, r.State)
 		}
 		var err error
-		progress, err = p.FollowOutput(ctx, started.Name, started.Serial, len(r.Lines), progress.Cursor)
+		latest, err = p.FollowOutput(ctx, started.Name, started.Serial, len(r.Lines), latest.Cursor)
 		if err != nil {
 			return "this node is shutting down or being upgraded; supervisorctl deploy --follow shows the rest"
 		}
 	}
-}
-
-// escapeControls keeps the output of a command from controlling the client's terminal. Tabs and line ends stay.
-func escapeControls(text string) string {
-	var b strings.Builder
-	for _, r := range text {
-		switch {
-		case unicode.Is(unicode.Bidi_Control, r):
-			fmt.Fprintf(&b, `\u%04x`, r)
-		case unicode.IsControl(r) && r != '\t' && r != '\n':
-			fmt.Fprintf(&b, `\x%02x`, r)
-		default:
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
 }
 
 type uploadQuery struct {

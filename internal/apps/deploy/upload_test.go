@@ -63,13 +63,6 @@ func TestSlowUploadEnds(t *testing.T) {
 	}
 }
 
-func TestEscapeControls(t *testing.T) {
-	got := escapeControls("\x1b[2Jä\tb\r\u009b\u202e\xff\nnext")
-	if want := `\x1b[2Jä` + "\tb" + `\x0d\x9b\u202e` + "\uFFFD\nnext"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestWriteJSONEscapesControls(t *testing.T) {
 	w := httptest.NewRecorder()
 	writeJSON(w, "\x1b\x7f\u009bä")

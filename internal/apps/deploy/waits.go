@@ -62,7 +62,7 @@ func (d *driver) noteWait(subject rollout.Subject, note progress.Note) {
 
 // newWait returns the note for a phrase that completes "waiting for". The phrase may quote the response of a program.
 func newWait(phrase string) progress.Note {
-	return progress.New(progress.KindWait, "waiting for "+escapeControls(phrase))
+	return progress.New(progress.KindWait, "waiting for "+progress.EscapeControls(phrase))
 }
 
 // describeWaits returns the current waits of a task. Each has a key that stays the same while the wait lasts.

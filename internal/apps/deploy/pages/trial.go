@@ -1,4 +1,4 @@
-package deploy
+package pages
 
 import (
 	"context"
@@ -15,8 +15,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// pageTrial compares the pages of a roll-out's replicas on this node with those of the old version.
-type pageTrial struct {
+// A Trial compares the pages of a roll-out's replicas on this node with those of the old version.
+type Trial struct {
 	deps    *Deps
 	old     *oldPages
 	rollout *rollout.Rollout
@@ -26,17 +26,21 @@ type pageTrial struct {
 	notes map[process.Namespec][]progress.Note
 }
 
-func (d *driver) newPageTrial(r *rollout.Rollout) pageTrial {
+// NewTrial returns the trial of a roll-out. With the zero Rollout, the trial judges no program.
+func (j *Judge) NewTrial(r *rollout.Rollout) Trial {
 	notes := map[process.Namespec][]progress.Note{}
-	return pageTrial{deps: d.deps, old: &d.oldPages, rollout: r, judged: r.JudgedByPages(), notes: notes}
+	return Trial{deps: j.deps, old: &j.old, rollout: r, judged: r.JudgedByPages(), notes: notes}
 }
+
+// JudgesAny reports whether the page of any program can fail the version.
+func (t Trial) JudgesAny() bool { return len(t.judged) > 0 }
 
 func programOf(spec *process.Spec) process.Namespec {
 	return process.Namespec{Group: spec.Group, Process: spec.Program}
 }
 
 // newCheck returns the check of a replica's page. It has the old version's responses only if the program is judged.
-func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domain.Entry) *pageCheck {
+func (t Trial) newCheck(ctx context.Context, spec *process.Spec, entry domain.Entry) *pageCheck {
 	program := programOf(spec)
 	old := t.rollout.OldPageOf(program, entry)
 	id := pageID{program: program, entry: old.Entry}
@@ -64,8 +68,8 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 	return c
 }
 
-// isInMaintenance reports whether the old version's latest front page and a new replica's show maintenance mode.
-func (t pageTrial) isInMaintenance(ctx context.Context, program process.Namespec) bool {
+// IsInMaintenance reports whether the old version's latest front page and a new replica's show maintenance mode.
+func (t Trial) IsInMaintenance(ctx context.Context, program process.Namespec) bool {
 	for _, p := range t.deps.Supervisor.Processes() {
 		isNew := programOf(p.Spec) == program && p.Spec.App.Version == t.rollout.To.Number
 		if !isNew || p.Info.State != process.Running || !hasFrontPage(p.Spec) {
@@ -86,7 +90,7 @@ func (t pageTrial) isInMaintenance(ctx context.Context, program process.Namespec
 
 // judgeMovedPages checks the URLs that a starting replica takes over, apart from its front page. wait limits how long it
 // polls each URL for a good response.
-func (t pageTrial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait time.Duration) error {
+func (t Trial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait time.Duration) error {
 	for _, page := range t.rollout.MovedPages(programOf(spec)) {
 		if page.Entry == spec.MainEntry() {
 			continue
@@ -104,7 +108,7 @@ func (t pageTrial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait
 }
 
 // listPages returns the pages of all judged programs.
-func (t pageTrial) listPages() (pages []pageID) {
+func (t Trial) listPages() (pages []pageID) {
 	for _, program := range t.judged {
 		pages = append(pages, pageID{program: program})
 		for _, moved := range t.rollout.MovedPages(program) {
@@ -114,8 +118,8 @@ func (t pageTrial) listPages() (pages []pageID) {
 	return pages
 }
 
-// askOldVersion asks the old version before a trial changes anything, and once more before each stop of its replicas.
-func (t pageTrial) askOldVersion(ctx context.Context, trial *supervisor.Trial) {
+// AskOldVersion asks the old version before a trial changes anything, and once more before each stop of its replicas.
+func (t Trial) AskOldVersion(ctx context.Context, trial *supervisor.Trial) {
 	var all sync.WaitGroup
 	for _, id := range t.listPages() {
 		all.Go(func() { t.old.ask(ctx, t.rollout, id, rollout.PageSeries{}) })
@@ -137,7 +141,7 @@ func (t pageTrial) askOldVersion(ctx context.Context, trial *supervisor.Trial) {
 }
 
 // findNewReplicas returns the checked processes that have a domain, and run the new version.
-func (t pageTrial) findNewReplicas(checked []process.Namespec) (replicas []supervisor.Process) {
+func (t Trial) findNewReplicas(checked []process.Namespec) (replicas []supervisor.Process) {
 	for _, name := range checked {
 		p, err := t.deps.Supervisor.Process(name)
 		if err == nil && p.Spec.HasDomain() && p.Info.State == process.Running &&
@@ -149,8 +153,8 @@ func (t pageTrial) findNewReplicas(checked []process.Namespec) (replicas []super
 	return replicas
 }
 
-// conclude judges the checked replicas at the end of their soak.
-func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) error {
+// Conclude judges the checked replicas at the end of their soak.
+func (t Trial) Conclude(ctx context.Context, checked []process.Namespec) error {
 	replicas := slices.DeleteFunc(t.findNewReplicas(checked), func(p supervisor.Process) bool {
 		// The host of a withheld replica may be at fault, so only an old replica on the same host counts against it.
 		isExcused := p.Info.Gate.IsWithheld && !t.hasLocalOldReplica(p.Spec)
@@ -181,14 +185,14 @@ func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) err
 	return nil
 }
 
-func (t pageTrial) hasLocalOldReplica(spec *process.Spec) bool {
+func (t Trial) hasLocalOldReplica(spec *process.Spec) bool {
 	v := t.deps.Scheduler.View()
-	old := findOldReplicas(v, t.rollout.OldPageOf(programOf(spec), spec.MainEntry()).From, t.rollout.To.Number)
+	old := FindOldReplicas(v, t.rollout.OldPageOf(programOf(spec), spec.MainEntry()).From, t.rollout.To.Number)
 	return len(old) > 0 && old[0].Nick == v.Self.Nick
 }
 
-// describe returns the notes about the pages of the checked replicas, with at most one note for each program.
-func (t pageTrial) describe(ctx context.Context, checked []process.Namespec) []progress.Note {
+// Describe returns the notes about the pages of the checked replicas, with at most one note for each program.
+func (t Trial) Describe(ctx context.Context, checked []process.Namespec) []progress.Note {
 	replicas := t.findNewReplicas(checked)
 	notes := make([][]progress.Note, len(t.rollout.Replicas))
 	var all sync.WaitGroup
@@ -205,10 +209,10 @@ func (t pageTrial) describe(ctx context.Context, checked []process.Namespec) []p
 		}
 	}
 	all.Wait()
-	return limitNotes(slices.Concat(notes...))
+	return slices.Concat(notes...)
 }
 
-func (t pageTrial) describeProgram(ctx context.Context, change cluster.ReplicaChange, spec *process.Spec) []progress.Note {
+func (t Trial) describeProgram(ctx context.Context, change cluster.ReplicaChange, spec *process.Spec) []progress.Note {
 	isFirst := !t.rollout.HasOldPage(change.Program)
 	switch {
 	case !hasFrontPage(spec):

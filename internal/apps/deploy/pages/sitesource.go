@@ -1,4 +1,4 @@
-package deploy
+package pages
 
 import (
 	"context"
@@ -37,10 +37,10 @@ func pageWaitOf(cfg *config.Config, spec *process.Spec) time.Duration {
 }
 
 // askNode returns nil if the node is unreachable, or no longer runs the replica.
-func (s siteCheck) askNode(ctx context.Context, r cluster.ReplicaView) *siteReply {
+func (s SiteCheck) askNode(ctx context.Context, r cluster.ReplicaView) *siteReply {
 	ctx, cancel := transit.WithTimeout(ctx, 2*pageTimeout+peerTimeout)
 	defer cancel()
-	reply, err := peercall.Call(ctx, s.pages.peers, r.Nick, sitePath, s.askLocal, frontPageQuery(r))
+	reply, err := peercall.Call(ctx, s.deps.Peers, r.Nick, sitePath, s.askLocal, frontPageQuery(r))
 	switch {
 	case errors.Is(err, peercall.ErrTooOld):
 		return s.askOlderNode(ctx, r)
@@ -51,8 +51,8 @@ func (s siteCheck) askNode(ctx context.Context, r cluster.ReplicaView) *siteRepl
 }
 
 // askLocal serves sitePath.
-func (s siteCheck) askLocal(ctx context.Context, q pageQuery) *siteReply {
-	page := s.pages.askLocal(ctx, q)
+func (s SiteCheck) askLocal(ctx context.Context, q pageQuery) *siteReply {
+	page := s.old.askLocal(ctx, q)
 	p, err := s.deps.Supervisor.Process(q.Replica)
 	if page == nil || err != nil {
 		return nil
@@ -69,8 +69,8 @@ func (s siteCheck) askLocal(ctx context.Context, q pageQuery) *siteReply {
 // askOlderNode asks a node with release 0.5 or earlier, which returns only the page. The other fields come from this
 // node's configuration. If the program has an HTTP ready_check, a RUNNING replica must have passed it. If this node
 // lacks the configuration, askOlderNode assumes that the program has such a check.
-func (s siteCheck) askOlderNode(ctx context.Context, r cluster.ReplicaView) *siteReply {
-	page := s.pages.askNode(ctx, r.Nick, frontPageQuery(r))
+func (s SiteCheck) askOlderNode(ctx context.Context, r cluster.ReplicaView) *siteReply {
+	page := s.old.askNode(ctx, r.Nick, frontPageQuery(r))
 	if page == nil {
 		return nil
 	}

@@ -1,21 +1,19 @@
-package deploy
+package pages
 
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/transit"
-	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/domain"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
@@ -37,7 +35,7 @@ func hasFrontPage(spec *process.Spec) bool {
 func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limit time.Duration) rollout.PageResponse {
 	status, err := probe.FetchPage(ctx, spec.Replica.Port, entry, min(spec.RequestTimeout, limit))
 	if err != nil {
-		return rollout.PageResponse{Failure: escapeControls(err.Error())}
+		return rollout.PageResponse{Failure: progress.EscapeControls(err.Error())}
 	}
 	return rollout.PageResponse{Status: status}
 }
@@ -55,13 +53,13 @@ func visitPage(
 	}
 	result, err := visit.Run(ctx)
 	if err != nil {
-		return rollout.PageResponse{Failure: escapeControls(err.Error())}
+		return rollout.PageResponse{Failure: progress.EscapeControls(err.Error())}
 	}
 	return rollout.PageResponse{
 		Status:      result.Status,
 		FinalStatus: result.FinalStatus,
 		IsComplete:  result.IsComplete,
-		Fault:       escapeControls(result.Fault),
+		Fault:       progress.EscapeControls(result.Fault),
 	}
 }
 
@@ -76,8 +74,8 @@ type pageQuery struct {
 	IsVisit bool `json:"visit,omitempty"`
 }
 
-// oldPage holds the responses of the version that a roll-out replaces.
-type oldPage struct {
+// An OldPage holds the responses of the version that a roll-out replaces.
+type OldPage struct {
 	Rollout rollout.ID `json:"rollout"`
 	// Series has the latest responses since the node's trial began.
 	Series rollout.PageSeries `json:"series"`
@@ -87,11 +85,10 @@ type oldPage struct {
 
 // oldPages asks the replicas of old versions on any node, and remembers their responses for the time after their stop.
 type oldPages struct {
-	deps  *Deps
-	peers peerClient
+	deps *Deps
 
 	mu     sync.Mutex
-	byPage map[string]oldPage
+	byPage map[string]OldPage
 }
 
 // A pageID names a page of a program. Its entry is zero for a front page that has not moved.
@@ -105,20 +102,20 @@ func (id pageID) key() string {
 }
 
 // lookUp serves oldPagePath. It returns the zero value if no responses are remembered under the key.
-func (o *oldPages) lookUp(_ context.Context, key string) oldPage {
+func (o *oldPages) lookUp(_ context.Context, key string) OldPage {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.byPage[key]
 }
 
 // find returns the responses that this node remembers for a roll-out, or the zero value.
-func (o *oldPages) find(r *rollout.Rollout, id pageID) oldPage {
+func (o *oldPages) find(r *rollout.Rollout, id pageID) OldPage {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if page := o.byPage[id.key()]; page.Rollout == r.ID {
 		return page
 	}
-	return oldPage{}
+	return OldPage{}
 }
 
 // recallFromEarlierNodes asks the nodes that precede this one in the roll-out, latest first, for the old version's
@@ -128,7 +125,7 @@ func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollou
 	defer cancel()
 	turn := max(slices.Index(r.Nodes, o.deps.NodeName), 0)
 	for _, nick := range slices.Backward(r.Nodes[:turn]) {
-		page, err := peercall.Call(ctx, o.peers, nick, oldPagePath, o.lookUp, id.key())
+		page, err := peercall.Call(ctx, o.deps.Peers, nick, oldPagePath, o.lookUp, id.key())
 		if err == nil && page.Rollout == r.ID && page.Series.Streak > 0 {
 			return page.Series
 		}
@@ -139,14 +136,7 @@ func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollou
 func (o *oldPages) remember(r *rollout.Rollout, id pageID, series rollout.PageSeries) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.byPage[id.key()] = oldPage{Rollout: r.ID, Series: series}
-}
-
-// save returns the remembered responses for an upgrade in place.
-func (o *oldPages) save() map[string]oldPage {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return maps.Clone(o.byPage)
+	o.byPage[id.key()] = OldPage{Rollout: r.ID, Series: series}
 }
 
 // ask extends a series by at least one response, and until the old version has shown whether it works. If no old
@@ -175,7 +165,7 @@ func (o *oldPages) askReplicas(
 	front, _ := findWebProgram(o.deps.Supervisor.Loaded(), id.program, r.To.Number).FrontPage()
 	q := pageQuery{Entry: cmp.Or(id.entry, front)}
 	server := r.OldPageOf(id.program, id.entry).From
-	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), server, r.To.Number) {
+	for _, replica := range FindOldReplicas(o.deps.Scheduler.View(), server, r.To.Number) {
 		q.Replica, q.Version = replica.Name, replica.Info.Replica.Version
 		for {
 			// After a good but incomplete response, only the status is requested. The last response is therefore complete
@@ -198,7 +188,7 @@ func (o *oldPages) askReplicas(
 func (o *oldPages) askNode(ctx context.Context, nick string, q pageQuery) *rollout.PageResponse {
 	ctx, cancel := transit.WithTimeout(ctx, pageTimeout+peerTimeout)
 	defer cancel()
-	response, err := peercall.Call(ctx, o.peers, nick, pagePath, o.askLocal, q)
+	response, err := peercall.Call(ctx, o.deps.Peers, nick, pagePath, o.askLocal, q)
 	if err != nil {
 		return nil
 	}
@@ -232,29 +222,15 @@ func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageRespo
 	return &response
 }
 
-// WarnAboutPage implements api.Rollouts.
-func (p *Part) WarnAboutPage(ctx context.Context, r cluster.ReplicaView) string {
-	q := pageQuery{Replica: r.Name, Version: r.Info.Replica.Version}
-	response := p.oldPages.askNode(ctx, r.Nick, q)
-	if response == nil { // The cluster may learn that a replica is RUNNING just before its process manager shows it.
-		wakeup.Sleep(ctx, maxPagePause)
-		response = p.oldPages.askNode(ctx, r.Nick, q)
-	}
-	if response == nil || response.IsGood() {
-		return ""
-	}
-	return fmt.Sprintf("the front page of %s on %s gives %s; see supervisorctl logs %[1]s", r.Name, r.Nick, response)
-}
-
 func isStillRunning(deps *Deps, info *process.Info) bool {
 	now, err := deps.Supervisor.Process(info.Namespec())
 	return err == nil && now.Info.State == process.Running && now.Info.PID == info.PID
 }
 
-// findOldReplicas returns the RUNNING replicas of a program that lack the new version. Healthy replicas come first,
+// FindOldReplicas returns the RUNNING replicas of a program that lack the new version. Healthy replicas come first,
 // because visitors see those. Among them, the local ones come first, because they share this node's outages. For
 // the same reason, a local replica that is withheld and tolerated comes before the remote ones.
-func findOldReplicas(v *cluster.View, program process.Namespec, newVersion int) []cluster.ReplicaView {
+func FindOldReplicas(v *cluster.View, program process.Namespec, newVersion int) []cluster.ReplicaView {
 	p := v.Program(program)
 	if p == nil {
 		return nil

@@ -1,4 +1,4 @@
-package deploy
+package pages
 
 import (
 	"cmp"
@@ -16,26 +16,27 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// siteCheck is the last step of a deploy, a rollback and a restart. rollout.SiteEvidence.Judge decides its result. The
+// SiteCheck is the last step of a deploy, a rollback and a restart. rollout.SiteEvidence.Judge decides its result. The
 // check can run on any node, and ignores programs without a front page.
-type siteCheck struct {
-	deps  *Deps
-	pages *oldPages
+type SiteCheck struct {
+	deps *Deps
+	old  *oldPages
 }
 
-func (d *driver) newSiteCheck() siteCheck { return siteCheck{deps: d.deps, pages: &d.oldPages} }
+// SiteCheck returns the site check of this node.
+func (j *Judge) SiteCheck() SiteCheck { return SiteCheck{deps: j.deps, old: &j.old} }
 
-// siteResult has one line for each program that has not passed the site check. The lines say what is wrong, and the
+// A SiteResult has one line for each program that has not passed the site check. The lines say what is wrong, and the
 // caller adds the advice on how to fix it or roll back.
-type siteResult struct{ failures, warnings []string }
+type SiteResult struct{ Failures, Warnings []string }
 
-// askBefore requests the front page of each program once, before a command changes anything.
-func (s siteCheck) askBefore(ctx context.Context, programs []process.Namespec) (pages rollout.PagesBefore) {
+// AskBefore requests the front page of each program once, before a command changes anything.
+func (s SiteCheck) AskBefore(ctx context.Context, programs []process.Namespec) (pages rollout.PagesBefore) {
 	responses := make([]*rollout.PageResponse, len(programs))
 	var all sync.WaitGroup
 	for i, program := range programs {
 		if _, replicas := s.findReplicas(program); len(replicas) > 0 {
-			all.Go(func() { responses[i] = s.pages.askNode(ctx, replicas[0].Nick, frontPageQuery(replicas[0])) })
+			all.Go(func() { responses[i] = s.old.askNode(ctx, replicas[0].Nick, frontPageQuery(replicas[0])) })
 		}
 	}
 	all.Wait()
@@ -47,11 +48,11 @@ func (s siteCheck) askBefore(ctx context.Context, programs []process.Namespec) (
 	return pages
 }
 
-// conclude checks all programs concurrently. It stores a BadPage record for each page that fails, and removes the
+// Conclude checks all programs concurrently. It stores a BadPage record for each page that fails, and removes the
 // record of each page that serves. It returns an error only if ctx ends first.
-func (s siteCheck) conclude(
+func (s SiteCheck) Conclude(
 	ctx context.Context, programs []process.Namespec, before rollout.PagesBefore,
-) (result siteResult, err error) {
+) (result SiteResult, err error) {
 	findings := make([]siteFinding, len(programs))
 	var all sync.WaitGroup
 	for i, program := range programs {
@@ -59,7 +60,7 @@ func (s siteCheck) conclude(
 	}
 	all.Wait()
 	if ctx.Err() != nil {
-		return siteResult{}, ctx.Err()
+		return SiteResult{}, ctx.Err()
 	}
 	var change cluster.ChangeSettings
 	for i, f := range findings {
@@ -72,13 +73,13 @@ func (s siteCheck) conclude(
 		switch verdict {
 		case rollout.SiteSkipped:
 			if f.url != "" {
-				result.warnings = append(result.warnings, fmt.Sprintf("%s: %s is not checked, because no replica "+
+				result.Warnings = append(result.Warnings, fmt.Sprintf("%s: %s is not checked, because no replica "+
 					"could be asked; see supervisorctl doctor", program, f.url))
 			}
 		case rollout.SiteWarns:
-			result.warnings = append(result.warnings, f.describeExcuse(program))
+			result.Warnings = append(result.Warnings, f.describeExcuse(program))
 		case rollout.SiteFails:
-			result.failures = append(result.failures, f.describeFailure(program))
+			result.Failures = append(result.Failures, f.describeFailure(program))
 			problem := settings.PageProblem{Finding: f.String(), MayBeAPI: f.MayBeAPI()}
 			change.Records = append(change.Records, problem.Record(program.Group, program.Process))
 		}
@@ -89,7 +90,7 @@ func (s siteCheck) conclude(
 
 // store writes or removes BadPage records. It waits only briefly, because a node that cannot write them retries by
 // itself.
-func (s siteCheck) store(ctx context.Context, change cluster.ChangeSettings) {
+func (s SiteCheck) store(ctx context.Context, change cluster.ChangeSettings) {
 	if len(change.Records) == 0 {
 		return
 	}
@@ -138,7 +139,7 @@ func (f siteFinding) describeExcuse(program process.Namespec) string {
 
 // poll asks the replicas of a program until one serves. Like the gate, it gives up after a short wait if the responses
 // so far would not fail the command.
-func (s siteCheck) poll(ctx context.Context, program process.Namespec, before *rollout.PageResponse) (f siteFinding) {
+func (s SiteCheck) poll(ctx context.Context, program process.Namespec, before *rollout.PageResponse) (f siteFinding) {
 	f.Before = before
 	wait := rollout.ShortPageWait
 	for began := time.Now(); ctx.Err() == nil; {
@@ -165,7 +166,7 @@ func (s siteCheck) poll(ctx context.Context, program process.Namespec, before *r
 }
 
 // findProblem returns the open problem of a program's front page, or nil.
-func (s siteCheck) findProblem(program process.Namespec) *settings.PageProblem {
+func (s SiteCheck) findProblem(program process.Namespec) *settings.PageProblem {
 	record, exists := s.deps.Scheduler.View().Settings.Get(settings.BadPageKey(program.Group, program.Process))
 	if !exists {
 		return nil
@@ -177,7 +178,7 @@ func (s siteCheck) findProblem(program process.Namespec) *settings.PageProblem {
 // findReplicas returns the URL of a program's front page, and the RUNNING replicas in random order, but the healthy ones
 // first. It omits the copies that are about to stop, whose pages say nothing about the result of a command. The URL is
 // empty if the program has no front page, or is stopped.
-func (s siteCheck) findReplicas(program process.Namespec) (url string, replicas []cluster.ReplicaView) {
+func (s SiteCheck) findReplicas(program process.Namespec) (url string, replicas []cluster.ReplicaView) {
 	p := s.deps.Scheduler.View().Program(program)
 	if p == nil {
 		return "", nil
@@ -203,7 +204,7 @@ func (s siteCheck) findReplicas(program process.Namespec) (url string, replicas 
 }
 
 // askReplicas asks the first few replicas at once, and returns as soon as one serves.
-func (s siteCheck) askReplicas(ctx context.Context, replicas []cluster.ReplicaView) (replies []siteReply) {
+func (s SiteCheck) askReplicas(ctx context.Context, replicas []cluster.ReplicaView) (replies []siteReply) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	replicas = replicas[:min(len(replicas), maxAskedSiblings)]

@@ -1,4 +1,4 @@
-package deploy
+package pages
 
 import (
 	"context"
@@ -80,8 +80,6 @@ func (o *oldPages) askSiblings(
 
 // finalPages remembers the last page of each replica that a restart or a move has stopped on this node.
 type finalPages struct {
-	deps *Deps
-
 	mu        sync.Mutex
 	byReplica map[process.Namespec]finalPage
 }
@@ -91,18 +89,23 @@ type finalPage struct {
 	at       time.Time
 }
 
-// record requests the page of a replica that is about to get its stop signal, if its successor has to match that page.
-func (f *finalPages) record(ctx context.Context, name process.Namespec, _ int) {
-	p, err := f.deps.Supervisor.Process(name)
+// RecordFinalPage requests the page of a replica that is about to get its stop signal, if its successor has to match
+// that page.
+func (j *Judge) RecordFinalPage(ctx context.Context, name process.Namespec, _ int) {
+	p, err := j.deps.Supervisor.Process(name)
 	if err != nil || !hasFrontPage(p.Spec) ||
-		findLocalStatus(f.deps.Scheduler.View(), name).Succession != cluster.MatchPredecessor {
+		findLocalStatus(j.deps.Scheduler.View(), name).Succession != cluster.MatchPredecessor {
 		return
 	}
 	// The limit is short, because the user may be restarting a server that hangs.
 	ctx, cancel := context.WithTimeout(ctx, rollout.ShortPageWait)
 	defer cancel()
-	response := visitPage(ctx, f.deps, p.Spec, p.Spec.MainEntry(), oldPageFollowUpTimeout)
+	response := visitPage(ctx, j.deps, p.Spec, p.Spec.MainEntry(), oldPageFollowUpTimeout)
 	response.Fault = "" // The status can still count against the successor.
+	j.final.remember(name, response)
+}
+
+func (f *finalPages) remember(name process.Namespec, response rollout.PageResponse) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	maps.DeleteFunc(f.byReplica, func(_ process.Namespec, page finalPage) bool { return page.isExpired() })
@@ -122,14 +125,15 @@ func (f *finalPages) recall(_ context.Context, q pageQuery) *rollout.PageRespons
 }
 
 // askFinalPage returns the last page of a replica on the node with the identifier origin, or nil if that is not known.
-func (d *driver) askFinalPage(ctx context.Context, name process.Namespec, origin string) *rollout.PageResponse {
-	node := d.deps.Scheduler.View().Instance(origin)
+func (j *Judge) askFinalPage(ctx context.Context, name process.Namespec, origin string) *rollout.PageResponse {
+	node := j.deps.Scheduler.View().Instance(origin)
 	if node == nil {
 		return nil
 	}
 	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	response, err := peercall.Call(ctx, d.oldPages.peers, node.Nick, finalPagePath, d.finalPages.recall, pageQuery{Replica: name})
+	q := pageQuery{Replica: name}
+	response, err := peercall.Call(ctx, j.deps.Peers, node.Nick, finalPagePath, j.final.recall, q)
 	if err != nil {
 		return nil
 	}
