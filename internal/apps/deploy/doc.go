@@ -22,7 +22,8 @@
 // (trials.go and replica*.go). rollback.go undoes the switch, and catchup.go serves a node that was away.
 //
 // Verdicts. judges.go decides whether a new version works. Package pages compares its front page with the old
-// one, request*.go weigh the visitors' failed requests, and restart*.go apply both to a restart with changed secrets.
+// one, and package requests weighs the visitors' failed requests, which requestsource.go counts. restart*.go apply both
+// to a restart with changed secrets.
 //
 // Protection of data. appdata.go, appshared.go and appwritten.go keep a deploy from leaving an app's files behind.
 // displaced.go and kept*.go preserve versions that would otherwise be lost.

@@ -3,9 +3,11 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/apps/deploy/pages"
+	"github.com/supvisors/supvisors/internal/apps/deploy/requests"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -16,7 +18,7 @@ type judges struct {
 	// links is nil unless the version is new.
 	links    *linkTrial
 	pages    pages.Trial
-	requests requestJudge
+	requests requests.Judge
 }
 
 func (d *driver) newJudges(r *rollout.Rollout) judges {
@@ -54,4 +56,34 @@ func (t *openTrial) soakAndJudge(ctx context.Context, d time.Duration, onSoak fu
 	}
 	err = t.pages.Conclude(ctx, t.Result().Checked)
 	return cmp.Or(t.Err(), err)
+}
+
+// soakWithRequests is like Soak, but also fails as soon as the requests do. It calls onSoak when the soak time begins.
+func (t *openTrial) soakWithRequests(ctx context.Context, d time.Duration, onSoak func()) error {
+	soakCtx, endSoak := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	isJudged := false
+	t.OnSoak(func() {
+		onSoak()
+		isJudged = t.requests.JudgesAny()
+		if isJudged {
+			watcher.Go(func() { endSoak(t.requests.Watch(soakCtx, nil)) })
+		}
+	})
+	err := t.Soak(soakCtx, d)
+	t.OnSoak(nil)
+	err = cmp.Or(t.Err(), context.Cause(soakCtx), err)
+	endSoak(nil)
+	watcher.Wait()
+	if err != nil || !isJudged {
+		return err
+	}
+	err = t.requests.Conclude(ctx, t.Failed())
+	return cmp.Or(t.Err(), err)
+}
+
+// awaitFailure returns the first failure of the processes or the requests after the soak, or the error of ctx.
+func (t *openTrial) awaitFailure(ctx context.Context) error {
+	err := t.requests.Watch(ctx, t.Failed())
+	return cmp.Or(err, t.Err())
 }

@@ -225,3 +225,18 @@ func (d *driver) publishReplicaState(state rollout.Saved) {
 		d.deps.Scheduler.SetReplicaPlans(plans)
 	}
 }
+
+// findJudgedPrograms returns the programs whose requests can fail a roll-out. That is of use only if the roll-out can
+// return to replicas that serve the requests better.
+func findJudgedPrograms(v *cluster.View, o *rollout.Request) (programs []process.Namespec) {
+	if o.ReusesVersion || o.Soak == 0 {
+		return nil
+	}
+	for _, change := range o.Replicas {
+		p := v.Program(o.BaselineOf(change.Program))
+		if p != nil && p.Running > 0 && p.Options.HasDomain && change.After != nil && change.After.HasDomain {
+			programs = append(programs, change.Program)
+		}
+	}
+	return programs
+}

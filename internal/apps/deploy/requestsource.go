@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/apps/deploy/pages"
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
+	"github.com/supvisors/supvisors/internal/apps/deploy/requests"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/apps/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
@@ -29,7 +30,7 @@ type Traffic interface {
 	) (traffic.Baseline, traffic.Outcomes)
 }
 
-// rolloutRequests implements requestSource for the new version of a roll-out.
+// rolloutRequests implements requests.Source for the new version of a roll-out.
 type rolloutRequests struct {
 	driver  *driver
 	rollout *rollout.Rollout
@@ -37,13 +38,13 @@ type rolloutRequests struct {
 	before *cluster.View
 }
 
-func (d *driver) newRequestJudge(r *rollout.Rollout) requestJudge {
+func (d *driver) newRequestJudge(r *rollout.Rollout) requests.Judge {
 	source := rolloutRequests{driver: d, rollout: r, before: d.deps.Scheduler.View()}
-	return newRequestJudge(r.JudgedByRequests, source)
+	return requests.NewJudge(r.JudgedByRequests, source)
 }
 
-// findTimeout also considers the old version, because the ingress applies the longer timeout while both serve.
-func (s rolloutRequests) findTimeout(program process.Namespec) (timeout time.Duration, isHere bool) {
+// FindTimeout also considers the old version, because the ingress applies the longer timeout while both serve.
+func (s rolloutRequests) FindTimeout(program process.Namespec) (timeout time.Duration, isHere bool) {
 	if p := s.before.Program(program); p != nil {
 		for _, offer := range p.Offers {
 			timeout = max(timeout, offer.RequestTimeout)
@@ -58,14 +59,14 @@ func (s rolloutRequests) findTimeout(program process.Namespec) (timeout time.Dur
 	return timeout, isHere
 }
 
-func (s rolloutRequests) countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
+func (s rolloutRequests) CountRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
 	replicas, isStale := s.driver.deps.Traffic.LocalReplicas(ctx, program, s.rollout.To.Number)
 	tally := newRequestTally(program, s.sumReplicas(replicas), isStale)
 	tally.Paths = strings.Join(s.driver.deps.Traffic.LocalPaths(program, s.rollout.To.Number), "; ")
 	return tally
 }
 
-func (s rolloutRequests) countElsewhere(ctx context.Context, program process.Namespec) map[string]route.ReplicaCounts {
+func (s rolloutRequests) CountElsewhere(ctx context.Context, program process.Namespec) map[string]route.ReplicaCounts {
 	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	d := s.driver
@@ -108,7 +109,7 @@ func newRequestTally(program process.Namespec, sum route.ReplicaCounts, isStale 
 	}
 }
 
-func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.RequestTally) {
+func (s rolloutRequests) AddBaseline(ctx context.Context, tally *rollout.RequestTally) {
 	began := time.UnixMilli(s.rollout.ID.StartedAt)
 	old := s.rollout.BaselineOf(tally.Program)
 	baseline, outcomes := s.driver.deps.Traffic.Baseline(ctx, old, s.rollout.From.Number, began)
@@ -125,6 +126,6 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	tally.IsInMaintenance = hasFailures && s.driver.pages.NewTrial(s.rollout).IsInMaintenance(ctx, tally.Program)
 }
 
-func (s rolloutRequests) announceWait(what string) {
+func (s rolloutRequests) AnnounceWait(what string) {
 	s.driver.noteWait(s.rollout.Subject, newWait(what))
 }

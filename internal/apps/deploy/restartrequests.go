@@ -64,7 +64,7 @@ func (m *replicaMeter) update(response countsResponse, err error) {
 
 func (m *replicaMeter) counts() route.ReplicaCounts { return m.last.Since(m.first) }
 
-// restartRequests implements requestSource for a restartSoak.
+// restartRequests implements requests.Source for a restartSoak.
 type restartRequests struct {
 	soak   restartSoak
 	soaked *replicaMeter
@@ -104,21 +104,21 @@ func (s *restartRequests) read(ctx context.Context, meters ...*replicaMeter) {
 	}
 }
 
-func (s *restartRequests) findTimeout(process.Namespec) (time.Duration, bool) {
+func (s *restartRequests) FindTimeout(process.Namespec) (time.Duration, bool) {
 	return s.soak.web.RequestTimeout, true
 }
 
-func (s *restartRequests) countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
+func (s *restartRequests) CountRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
 	s.read(ctx, s.soaked)
 	return newRequestTally(program, s.soaked.counts(), s.soaked.isStale)
 }
 
-// countElsewhere returns nil, because a restart soaks a single replica, which countRequests reads on any node.
-func (s *restartRequests) countElsewhere(context.Context, process.Namespec) map[string]route.ReplicaCounts {
+// CountElsewhere returns nil, because a restart soaks a single replica, which CountRequests reads on any node.
+func (s *restartRequests) CountElsewhere(context.Context, process.Namespec) map[string]route.ReplicaCounts {
 	return nil
 }
 
-func (s *restartRequests) addBaseline(ctx context.Context, tally *rollout.RequestTally) {
+func (s *restartRequests) AddBaseline(ctx context.Context, tally *rollout.RequestTally) {
 	s.read(ctx, s.old...)
 	var ever, during route.ReplicaCounts
 	for _, m := range s.old {
@@ -147,8 +147,8 @@ func (s *restartRequests) addBaseline(ctx context.Context, tally *rollout.Reques
 	}
 }
 
-// announceWait does nothing, because a restart reports only its result.
-func (s *restartRequests) announceWait(string) {}
+// AnnounceWait does nothing, because a restart reports only its result.
+func (s *restartRequests) AnnounceWait(string) {}
 
 func failedShare(c route.ReplicaCounts) float64 {
 	return traffic.Tally{Requests: c.Requests, Failed: c.Failed}.Share()

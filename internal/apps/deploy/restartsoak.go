@@ -8,11 +8,15 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/deploy/requests"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 )
+
+// verdictRetryDelay is the pause between two attempts to give the verdict on a soak to the scheduler.
+const verdictRetryDelay = time.Second
 
 // followSoaks judges each cluster.Soak of this node's restarts, for as long as the scheduler asks for it.
 func (d *driver) followSoaks() {
@@ -66,7 +70,7 @@ func (s restartSoak) run(ctx context.Context) {
 		if _, err := deps.Scheduler.Ask(ctx, verdict); err == nil {
 			return
 		}
-		wakeup.Sleep(ctx, judgeInterval) // An upgrade in place may have paused the scheduler, and may yet fail.
+		wakeup.Sleep(ctx, verdictRetryDelay) // An upgrade in place may have paused the scheduler, and may yet fail.
 	}
 }
 
@@ -75,14 +79,14 @@ func (s restartSoak) judge(ctx context.Context, length time.Duration) error {
 		wakeup.Sleep(ctx, length)
 		return nil
 	}
-	requests := newRequestJudge([]process.Namespec{s.Program}, newRestartRequests(ctx, s))
+	requestJudge := requests.NewJudge([]process.Namespec{s.Program}, newRestartRequests(ctx, s))
 	soaking, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
 	judgePage := s.driver.pages.BeginRestartSoak(ctx, s.Soak, s.web, s.findOldReplicas)
-	if err := requests.watch(ctx, soaking.Done()); err != nil {
+	if err := requestJudge.Watch(ctx, soaking.Done()); err != nil {
 		return err
 	}
-	if err := requests.conclude(ctx, nil); err != nil {
+	if err := requestJudge.Conclude(ctx, nil); err != nil {
 		return err
 	}
 	return judgePage(ctx)

@@ -77,7 +77,7 @@ func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...clu
 	trial.IncludeReplicas(time.Time{}, isSpare, func(*process.Spec) bool { return false })
 	return trial.soakAndJudge(ctx, r.Soak, func() {
 		d.deps.AwaitResult(ctx) // The soak time begins when every ingress sends requests to the spares.
-		if r.Soak > noticeableWait {
+		if r.Soak > progress.NoticeableWait {
 			d.noteWait(r.Subject, newWait(fmt.Sprintf("the spare %s to soak for %v", listProcesses(names), r.Soak)))
 		}
 	})
@@ -87,7 +87,7 @@ func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...clu
 func (s *spareTrial) proveOptional(ctx context.Context, change cluster.ReplicaChange) {
 	trial := s.driver.newTrial(ctx, s.rollout.Subject, false, nil)
 	trial.judges = s.driver.newJudges(s.rollout)
-	trial.requests = s.trial.requests.forProgram(change.Program)
+	trial.requests = s.trial.requests.ForProgram(change.Program)
 	err := s.prove(ctx, trial, change)
 	trial.close()
 	if err != nil && ctx.Err() == nil {

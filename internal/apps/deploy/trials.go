@@ -193,10 +193,10 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	pageNotes := limitNotes(trial.pages.Describe(ctx, result.Checked))
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
-	requests := trial.requests.describe(ctx, true)
+	requestNotes := limitNotes(trial.requests.Describe(ctx, true))
 	sharing := d.describeData(ctx, r, former)
 	return rollout.Outcome{
-		Notes:   slices.Concat(d.describeTrial(k, r, result, templates), requests, pageNotes, warnings, sharing),
+		Notes:   slices.Concat(d.describeTrial(k, r, result, templates), requestNotes, pageNotes, warnings, sharing),
 		Checked: len(result.Checked) + len(templates),
 	}
 }
@@ -268,7 +268,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 		return rollout.Outcome{Err: err}
 	}
 	// Requests that hang at a spare fail just before it is gone, and so just before this task.
-	if err := trial.requests.judge(ctx); err != nil {
+	if err := trial.requests.Review(ctx); err != nil {
 		return rollout.Outcome{Err: err}
 	}
 	result := trial.Result()
@@ -276,7 +276,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	checked := slices.DeleteFunc(slices.Clone(result.Checked), func(ns process.Namespec) bool {
 		return slices.Contains(checkedBefore, ns)
 	})
-	outcome.Notes = trial.requests.describe(ctx, len(checked) > 0)
+	outcome.Notes = limitNotes(trial.requests.Describe(ctx, len(checked) > 0))
 	if len(checked) > 0 {
 		summary := progress.Summarize(newAction(progress.Checked, processNames(checked)))
 		warnings := progress.Messages(d.warnAboutChecks(ctx, checked)...)

@@ -16,8 +16,6 @@ import (
 const (
 	// waitInterval is the interval for polling what a task is waiting for. It limits the rate of notes.
 	waitInterval = time.Second
-	// noticeableWait is how long a wait must last before users are told about it.
-	noticeableWait = 2 * time.Second
 	// maxNotesPerWait keeps a process whose answers keep changing from crowding out the others.
 	maxNotesPerWait = 5
 )
@@ -49,7 +47,7 @@ func (d *driver) reportWaits(ctx context.Context, t rollout.Task) (stop func()) 
 
 // reportSoak tells users that a node begins the soak of an app.
 func (d *driver) reportSoak(r *rollout.Rollout) {
-	if r.Subject.Kind() == rollout.App && r.Soak > noticeableWait {
+	if r.Subject.Kind() == rollout.App && r.Soak > progress.NoticeableWait {
 		note := newWait("the soak of " + r.Soak.String() + " to end")
 		note.Display = "waiting for the observation period (--soak) of " + r.Soak.String() + " to end"
 		d.noteWait(r.Subject, note)
@@ -103,8 +101,8 @@ type observedWait struct {
 	noted []string
 }
 
-// selectNews returns the notes of the waits that have lasted for noticeableWait. It omits notes that it has returned
-// before.
+// selectNews returns the notes of the waits that have lasted for progress.NoticeableWait. It omits notes that it has
+// returned before.
 func (f waitFilter) selectNews(now time.Time, current map[string]progress.Note) (news []progress.Note) {
 	maps.DeleteFunc(f, func(key string, _ *observedWait) bool { return current[key].Text == "" })
 	for key, note := range current {
@@ -112,7 +110,7 @@ func (f waitFilter) selectNews(now time.Time, current map[string]progress.Note) 
 			f[key] = &observedWait{since: now}
 		}
 		w := f[key]
-		isNoticeable := now.Sub(w.since).Round(waitInterval) >= noticeableWait
+		isNoticeable := now.Sub(w.since).Round(waitInterval) >= progress.NoticeableWait
 		if isNoticeable && len(w.noted) < maxNotesPerWait && !slices.Contains(w.noted, note.Text) {
 			w.noted = append(w.noted, note.Text)
 			news = append(news, note)

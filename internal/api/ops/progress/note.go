@@ -1,6 +1,12 @@
 package progress
 
-import "cmp"
+import (
+	"cmp"
+	"time"
+)
+
+// NoticeableWait is how long a wait must last before users are told about it.
+const NoticeableWait = 2 * time.Second
 
 // Kind classifies a note. The values are stored and sent, so they must not change. Readers treat a value that they do
 // not know like KindMessage.

@@ -1,4 +1,4 @@
-package deploy
+package requests
 
 import (
 	"context"
@@ -14,28 +14,28 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// scriptedRequests is a requestSource with one open request, whose tally changes at a given time.
+// scriptedRequests is a Source with one open request, whose tally changes at a given time.
 type scriptedRequests struct {
 	changesAt time.Time
 	later     rollout.RequestTally
 	oldShare  float64
 }
 
-func (s scriptedRequests) findTimeout(process.Namespec) (time.Duration, bool) {
+func (s scriptedRequests) FindTimeout(process.Namespec) (time.Duration, bool) {
 	return time.Minute, true
 }
 
-func (s scriptedRequests) addBaseline(_ context.Context, tally *rollout.RequestTally) {
+func (s scriptedRequests) AddBaseline(_ context.Context, tally *rollout.RequestTally) {
 	tally.OldShare, tally.OldHasSuccesses = s.oldShare, true
 }
 
-func (s scriptedRequests) announceWait(string) {}
+func (s scriptedRequests) AnnounceWait(string) {}
 
-func (s scriptedRequests) countElsewhere(context.Context, process.Namespec) map[string]route.ReplicaCounts {
+func (s scriptedRequests) CountElsewhere(context.Context, process.Namespec) map[string]route.ReplicaCounts {
 	return nil
 }
 
-func (s scriptedRequests) countRequests(context.Context, process.Namespec) rollout.RequestTally {
+func (s scriptedRequests) CountRequests(context.Context, process.Namespec) rollout.RequestTally {
 	if time.Now().Before(s.changesAt) {
 		return rollout.RequestTally{Ended: 1, Open: 1, OldestOpen: time.Hour}
 	}
@@ -63,9 +63,9 @@ func TestSoakContinuesUntilRequestEnds(t *testing.T) {
 	for name, test := range tests {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			judge := newRequestJudge([]process.Namespec{{Group: "shop", Process: "web"}},
+			judge := NewJudge([]process.Namespec{{Group: "shop", Process: "web"}},
 				scriptedRequests{changesAt: began.Add(change), later: test.later, oldShare: test.oldShare})
-			err := judge.conclude(t.Context(), nil)
+			err := judge.Conclude(t.Context(), nil)
 			if _, fails := errors.AsType[*rollout.RequestsError](err); fails != test.fails || time.Since(began) != test.takes {
 				t.Errorf("%s: %v after %v, want failure %t after %v", name, err, time.Since(began), test.fails, test.takes)
 			}
@@ -76,10 +76,10 @@ func TestSoakContinuesUntilRequestEnds(t *testing.T) {
 func TestLastJudgementWaitsForSecondLook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := scriptedRequests{later: rollout.RequestTally{Ended: 9, Failed: 5, Paths: "GET /cart"}}
-		judge := newRequestJudge([]process.Namespec{{Group: "shop", Process: "web"}}, source)
-		go judge.watch(t.Context(), nil)
-		err := judge.judge(t.Context())
-		notes := strings.Join(progress.Lines(judge.describe(t.Context(), false)), "\n")
+		judge := NewJudge([]process.Namespec{{Group: "shop", Process: "web"}}, source)
+		go judge.Watch(t.Context(), nil)
+		err := judge.Review(t.Context())
+		notes := strings.Join(progress.Lines(judge.Describe(t.Context(), false)), "\n")
 		if err != nil || !strings.Contains(notes, "second look (GET /cart)") {
 			t.Errorf("got %v and %q, want a warning with the path", err, notes)
 		}
@@ -89,9 +89,9 @@ func TestLastJudgementWaitsForSecondLook(t *testing.T) {
 func TestLastJudgementLooksAgainAtLoneFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := scriptedRequests{later: rollout.RequestTally{Ended: 1, Failed: 1}}
-		judge := newRequestJudge([]process.Namespec{{Group: "shop", Process: "web"}}, source)
+		judge := NewJudge([]process.Namespec{{Group: "shop", Process: "web"}}, source)
 		began := time.Now()
-		if err := judge.judge(t.Context()); err != nil || time.Since(began) != 15*time.Second {
+		if err := judge.Review(t.Context()); err != nil || time.Since(began) != 15*time.Second {
 			t.Errorf("got %v after %v, want a second look that passes", err, time.Since(began))
 		}
 	})
@@ -121,7 +121,7 @@ func TestPeerMeterOmitsCountsOfSilentNode(t *testing.T) {
 
 func TestLateTimeoutsAreReportedOnce(t *testing.T) {
 	web := process.Namespec{Group: "shop", Process: "web"}
-	judge := newRequestJudge([]process.Namespec{web}, nil)
+	judge := NewJudge([]process.Namespec{web}, nil)
 	for i, step := range []struct {
 		tally rollout.RequestTally
 		want  string
@@ -139,7 +139,7 @@ func TestLateTimeoutsAreReportedOnce(t *testing.T) {
 		{tally: rollout.RequestTally{Program: web, Ended: 300, Failed: 3, Timeouts: 3}},
 	} {
 		judge.source = scriptedRequests{later: step.tally}
-		if got := strings.Join(progress.Lines(judge.describe(t.Context(), i == 0)), "\n"); got != step.want {
+		if got := strings.Join(progress.Lines(judge.Describe(t.Context(), i == 0)), "\n"); got != step.want {
 			t.Errorf("got %q, want %q", got, step.want)
 		}
 	}
