@@ -21,14 +21,14 @@ func (a *apps) planStateFolders(app config.App, cfg *config.Config, found *prefl
 		return
 	}
 	uses, present := findStateUses(cfg), a.listPresentStateFolders(app.Name)
-	rivals := slices.Concat(uses, a.findDroppedStateUses(cfg))
+	others := slices.Concat(uses, a.findDroppedStateUses(cfg))
 	for _, use := range uses {
 		isPresent := slices.ContainsFunc(present, func(folder string) bool { return isInFolder(use.folder, folder) })
 		if use.app != app.Name || isPresent {
 			continue
 		}
 		path := filepath.Join(sandbox.StateParent(""), use.folder)
-		owner, hasLeftFiles := use.findRival(rivals), false
+		owner, hasLeftFiles := use.findOtherOwner(others), false
 		if owner == "" {
 			owner, hasLeftFiles = a.findOwnerOnDisk(app, use.folder)
 		}
@@ -78,9 +78,9 @@ func (a *apps) findDroppedStateUses(cfg *config.Config) (dropped []stateUse) {
 	return dropped
 }
 
-// findRival describes another app or account whose state directory overlaps u.folder and has a different user. It
+// findOtherOwner describes another app or account whose state directory overlaps u.folder and has a different user. It
 // returns "" if there is none.
-func (u stateUse) findRival(others []stateUse) string {
+func (u stateUse) findOtherOwner(others []stateUse) string {
 	for _, other := range others {
 		switch {
 		case other.app == u.app || other.uid == u.uid || !other.overlaps(u.folder):

@@ -40,8 +40,8 @@ type Cluster struct {
 
 // Joining overrides how the node joins its cluster. With the zero value, the node joins as its configuration says.
 type Joining struct {
-	// Standing is Serving, Reserved or Withdrawn.
-	Standing cluster.Availability
+	// Availability is Serving, Reserved or Withdrawn.
+	Availability cluster.Availability
 	// Secret replaces the cluster secret from the configuration, unless it is empty.
 	Secret string
 	// Peers holds host:port addresses to contact at startup, in addition to the configured peers.

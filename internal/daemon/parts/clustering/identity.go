@@ -46,7 +46,7 @@ func (p *IdentityPart) Open() error {
 	if err != nil {
 		deps.Cluster.Log.Log(context.Background(), activitylog.LevelCritical,
 			"this node does not participate in its cluster: "+base.OneLine(err.Error()))
-		deps.Joining.Standing = cluster.Withdrawn
+		deps.Joining.Availability = cluster.Withdrawn
 	}
 	if k == nil {
 		deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(err) })

@@ -116,7 +116,7 @@ func (c *NodePart) newNode() error {
 	availability := drainer{deps}.loadAtStartup(c.saved != nil)
 	n, err := node.New(node.Config{
 		Core:               options,
-		Withdrawn:          deps.Joining.Standing == cluster.Withdrawn || availability.Removed,
+		Withdrawn:          deps.Joining.Availability == cluster.Withdrawn || availability.Removed,
 		Stereotypes:        deps.Joining.Stereotypes,
 		BeforeOrder:        deps.EmitOrder,
 		OnOrderSent:        c.decisions.recordOrder,
@@ -144,7 +144,7 @@ func (c *NodePart) newNode() error {
 		return err
 	}
 	deps.Cluster.Node = n
-	if deps.Joining.Standing == cluster.Reserved && deps.PreviousVersion == "" {
+	if deps.Joining.Availability == cluster.Reserved && deps.PreviousVersion == "" {
 		n.SetAvailability(cluster.Reserved)
 	}
 	if availability.Removed {

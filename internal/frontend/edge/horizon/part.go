@@ -75,10 +75,10 @@ func (p *Part) loadRegistration(deps *Deps) (j clusternode.Joining, err error) {
 	p.log = eventlog.Open(deps.State.Path("events.jsonl"), eventlog.Limits{}, deps.Log.Logger)
 	deps.OnNote(p.handleNote)
 	return clusternode.Joining{
-		Standing:    p.start.Standing,
-		Secret:      p.start.Secret,
-		Peers:       p.start.Join,
-		Stereotypes: p.start.Stereotypes,
+		Availability: p.start.Availability,
+		Secret:       p.start.Secret,
+		Peers:        p.start.Join,
+		Stereotypes:  p.start.Stereotypes,
 	}, nil
 }
 

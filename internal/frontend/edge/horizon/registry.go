@@ -50,8 +50,8 @@ type registration struct {
 
 // Start holds the parameters with which a node joins its cluster at startup.
 type Start struct {
-	// Standing is Serving, Reserved or Withdrawn. A Withdrawn node must not join.
-	Standing cluster.Availability
+	// Availability is Serving, Reserved or Withdrawn. A Withdrawn node must not join.
+	Availability cluster.Availability
 	// Secret overrides the configured cluster secret, unless it is empty.
 	Secret string
 	// Join lists host:port addresses in addition to the configured peers.
@@ -87,8 +87,8 @@ func Initial(folder Folder, o config.Agent) (Start, error) {
 			m.unfinished = true
 		}
 	}
-	s := Start{Standing: m.availability(0), registration: m}
-	if s.Standing != cluster.Withdrawn {
+	s := Start{Availability: m.availability(0), registration: m}
+	if s.Availability != cluster.Withdrawn {
 		s.Secret, s.Join, s.Stereotypes = m.Token, slices.Clone(m.record.Join), m.stereotypes()
 	}
 	return s, nil

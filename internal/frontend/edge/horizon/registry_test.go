@@ -174,7 +174,7 @@ func TestStart(t *testing.T) {
 				w.again()
 				want(t, "state", w.Node().State, tt.want)
 				s := w.cfg.Start
-				want(t, "start", fmt.Sprint(s.Standing, " ", s.Secret, " ", s.Join), tt.start)
+				want(t, "start", fmt.Sprint(s.Availability, " ", s.Secret, " ", s.Join), tt.start)
 				if tt.want != agent.Unconfigured {
 					want(t, "name", w.Node().Name, "one")
 				}
@@ -200,7 +200,7 @@ func TestFirstStart(t *testing.T) {
 	})
 	n := w.Node()
 	if n.State != agent.Configured || !n.Registered || n.Name != "n1" || n.Pattern != "rack" ||
-		w.cfg.Start.Standing != cluster.Serving || w.cfg.Start.Secret != "" {
+		w.cfg.Start.Availability != cluster.Serving || w.cfg.Start.Secret != "" {
 		t.Errorf("%+v %+v", n, w.cfg.Start)
 	}
 	for pattern, known := range map[string]bool{"rack": true, "shelf": true, "all": false, "box": false} {
