@@ -134,7 +134,7 @@ func (o *operations) authorizeOnNodes(ctx context.Context, actions map[string]Ac
 			rejections[i] = Authorize(ctx, o.sup, actions[identifier])
 		case !client.MayUseNode(node.Nick):
 			rejections[i] = rpc.NewFault(rpc.Forbidden, "this user has no access to the node "+node.Nick)
-		case isReachable(node) && o.authorizeOnPeer != nil:
+		case isReachable(node):
 			requests.Go(func() { rejections[i] = o.authorizeOnPeer(ctx, identifier, actions[identifier]) })
 		}
 	}

@@ -31,7 +31,7 @@ type Cluster interface {
 // supvisors implements the RPC methods of the supvisors.* namespace.
 type supvisors struct {
 	node    Cluster
-	options cluster.Config
+	options *cluster.Config
 	deps    Deps
 }
 

@@ -195,11 +195,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Access: rpc.Admin,
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
-				var err error
-				if check := s.deps.CheckRestarts; check != nil {
-					err = check(ctx)
-				}
-				return s.submit(ctx, cluster.Restart{}, err)
+				return s.submit(ctx, cluster.Restart{}, s.deps.CheckRestarts(ctx))
 			},
 		},
 		{

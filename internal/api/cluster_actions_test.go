@@ -1,10 +1,10 @@
-package api
+package api_test
 
 import (
-	"math"
 	"reflect"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -12,73 +12,73 @@ import (
 )
 
 // running returns the nodes where a process is shown to run.
-func (d *daemon) running(namespec string) any {
-	d.t.Helper()
-	return get(d.t, d.ask("supvisors.get_process_info", namespec).([]any)[0], "identifiers")
+func running(d *apitest.Daemon, namespec string) any {
+	d.T.Helper()
+	return apitest.Member(d.T, d.Ask("supvisors.get_process_info", namespec).([]any)[0], "identifiers")
 }
 
-func (d *daemon) wantRunning(namespec string, nicks ...string) {
-	d.t.Helper()
-	if got := d.running(namespec); !reflect.DeepEqual(got, identifiers(nicks...)) {
-		d.t.Errorf("%s runs on %v, want %v", namespec, got, nicks)
+func wantRunning(d *apitest.Daemon, namespec string, nicks ...string) {
+	d.T.Helper()
+	if got := running(d, namespec); !reflect.DeepEqual(got, identifiers(nicks...)) {
+		d.T.Errorf("%s runs on %v, want %v", namespec, got, nicks)
 	}
 }
 
 func TestStartApplication(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	d.want(true, "supvisors.start_application", "CONFIG", "app")
-	d.wantRunning("app:one", "n1")
-	d.wantRunning("app:two", "n2")
-	d.wantRunning("app:three")
-	d.wantFault(rpc.AlreadyStarted, "ALREADY_STARTED: app", "supvisors.start_application", "CONFIG", "app")
-	d.wantFault(rpc.AlreadyStarted, "ALREADY_STARTED: app", "supvisors.test_start_application", "CONFIG", "app")
-	d.want(true, "supvisors.restart_application", 0, "app")
-	d.wantRunning("app:one", "n1")
-	d.want(true, "supvisors.stop_application", "app")
-	d.wantRunning("app:one")
-	d.wantFault(rpc.NotRunning, "NOT_RUNNING: failed to stop app", "supvisors.stop_application", "app")
-	d.wantFault(rpc.AbnormalTermination, "ABNORMAL_TERMINATION: failed to start empty", "supvisors.start_application",
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	d.Want(true, "supvisors.start_application", "CONFIG", "app")
+	wantRunning(d, "app:one", "n1")
+	wantRunning(d, "app:two", "n2")
+	wantRunning(d, "app:three")
+	d.WantFault(rpc.AlreadyStarted, "ALREADY_STARTED: app", "supvisors.start_application", "CONFIG", "app")
+	d.WantFault(rpc.AlreadyStarted, "ALREADY_STARTED: app", "supvisors.test_start_application", "CONFIG", "app")
+	d.Want(true, "supvisors.restart_application", 0, "app")
+	wantRunning(d, "app:one", "n1")
+	d.Want(true, "supvisors.stop_application", "app")
+	wantRunning(d, "app:one")
+	d.WantFault(rpc.NotRunning, "NOT_RUNNING: failed to stop app", "supvisors.stop_application", "app")
+	d.WantFault(rpc.AbnormalTermination, "ABNORMAL_TERMINATION: failed to start empty", "supvisors.start_application",
 		"CONFIG", "empty")
-	d.wantFault(rpc.NotManaged, "NOT_MANAGED: loose", "supvisors.start_application", "CONFIG", "loose")
-	d.wantFault(rpc.NotManaged, "NOT_MANAGED: loose", "supvisors.stop_application", "loose", false)
+	d.WantFault(rpc.NotManaged, "NOT_MANAGED: loose", "supvisors.start_application", "CONFIG", "loose")
+	d.WantFault(rpc.NotManaged, "NOT_MANAGED: loose", "supvisors.stop_application", "loose", false)
 }
 
 func TestStartClusterProcess(t *testing.T) {
-	d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	d.want(true, "supvisors.start_process", "LOCAL", "plain", "-x 12")
-	d.wantRunning("plain", "n1")
-	if got := get(t, d.ask("supvisors.get_process_info", "plain").([]any)[0], "extra_args"); got != "-x 12" {
+	d, f := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	d.Want(true, "supvisors.start_process", "LOCAL", "plain", "-x 12")
+	wantRunning(d, "plain", "n1")
+	if got := apitest.Member(t, d.Ask("supvisors.get_process_info", "plain").([]any)[0], "extra_args"); got != "-x 12" {
 		t.Errorf("extra_args are %v", got)
 	}
-	d.wantFault(rpc.AlreadyStarted, "ALREADY_STARTED: plain", "supvisors.start_process", "LOCAL", "plain")
-	d.want(true, "supvisors.restart_process", 3, "plain", "-again")
-	if got := f.nodes[0].procs[process.ParseNamespec("plain")].ExtraArgs; got != "-again" {
+	d.WantFault(rpc.AlreadyStarted, "ALREADY_STARTED: plain", "supvisors.start_process", "LOCAL", "plain")
+	d.Want(true, "supvisors.restart_process", 3, "plain", "-again")
+	if got := f.Process("n1", "plain").ExtraArgs; got != "-again" {
 		t.Errorf("extra arguments are %q", got)
 	}
-	d.want(true, "supvisors.stop_process", "plain")
-	d.wantFault(rpc.NotRunning, "NOT_RUNNING: plain already stopped", "supvisors.stop_process", "plain")
-	d.want(true, "supvisors.start_process", "CONFIG", "loose:*", "", false)
-	d.want(true, "supvisors.start_process", "CONFIG", "only2")
-	d.wantRunning("only2", "n2")
-	d.wantFault(rpc.AbnormalTermination, "ABNORMAL_TERMINATION: failed to start app:two", "supvisors.start_process",
+	d.Want(true, "supvisors.stop_process", "plain")
+	d.WantFault(rpc.NotRunning, "NOT_RUNNING: plain already stopped", "supvisors.stop_process", "plain")
+	d.Want(true, "supvisors.start_process", "CONFIG", "loose:*", "", false)
+	d.Want(true, "supvisors.start_process", "CONFIG", "only2")
+	wantRunning(d, "only2", "n2")
+	d.WantFault(rpc.AbnormalTermination, "ABNORMAL_TERMINATION: failed to start app:two", "supvisors.start_process",
 		"LOCAL", "app:two")
-	d.wantFault(rpc.BadName, "BAD_NAME: process=zz unknown in application=app", "supvisors.stop_process", "app:zz")
+	d.WantFault(rpc.BadName, "BAD_NAME: process=zz unknown in application=app", "supvisors.stop_process", "app:zz")
 }
 
 func TestStartAny(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	d.want("loose:lo2", "supvisors.start_any_process", "LOCAL", "lo2")
-	d.want("loose:lo1", "supvisors.start_any_process", "LOCAL", "^loose:lo[0-9]$")
-	d.want("plain", "supvisors.start_any_process", "LOCAL", "^plain", "-q", false)
-	d.wantFault(rpc.Failed, `FAILED: no candidate process matching "^loose"`, "supvisors.start_any_process", "LOCAL",
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	d.Want("loose:lo2", "supvisors.start_any_process", "LOCAL", "lo2")
+	d.Want("loose:lo1", "supvisors.start_any_process", "LOCAL", "^loose:lo[0-9]$")
+	d.Want("plain", "supvisors.start_any_process", "LOCAL", "^plain", "-q", false)
+	d.WantFault(rpc.Failed, `FAILED: no candidate process matching "^loose"`, "supvisors.start_any_process", "LOCAL",
 		"^loose")
-	d.wantFault(rpc.Failed, `FAILED: no candidate process matching "only2"`, "supvisors.start_any_process", "LOCAL",
+	d.WantFault(rpc.Failed, `FAILED: no candidate process matching "only2"`, "supvisors.start_any_process", "LOCAL",
 		"only2")
-	d.wantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid regex=( - missing closing )",
+	d.WantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid regex=( - missing closing )",
 		"supvisors.start_any_process", "LOCAL", "(")
-	d.wantFault(rpc.IncorrectParameters, `INCORRECT_PARAMETERS: invalid regex=\p{L} - bad escape \p`,
+	d.WantFault(rpc.IncorrectParameters, `INCORRECT_PARAMETERS: invalid regex=\p{L} - bad escape \p`,
 		"supvisors.start_any_process", "LOCAL", `\p{L}`)
-	d.wantFault(rpc.IncorrectParameters,
+	d.WantFault(rpc.IncorrectParameters,
 		"INCORRECT_PARAMETERS: invalid <enum 'StartingStrategies'> value=BAD - string expected in "+
 			"['CONFIG', 'LESS_LOADED', 'MOST_LOADED', 'LOCAL', 'LESS_LOADED_NODE', 'MOST_LOADED_NODE']",
 		"supvisors.start_any_process", "BAD", "x")
@@ -97,38 +97,38 @@ func TestStartAnyInPython(t *testing.T) {
 		`a"b`:            "",
 		`\d{,2}$`:        "app:one",
 	} {
-		d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
+		d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
 		if want == "" {
-			d.wantFault(rpc.Failed, `FAILED: no candidate process matching "`+regex+`"`, "supvisors.start_any_process",
+			d.WantFault(rpc.Failed, `FAILED: no candidate process matching "`+regex+`"`, "supvisors.start_any_process",
 				"LOCAL", regex)
 			continue
 		}
-		d.want(want, "supvisors.start_any_process", "LOCAL", regex)
+		d.Want(want, "supvisors.start_any_process", "LOCAL", regex)
 	}
 }
 
 func TestPredictions(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
 	line := func(group, name, state, reason string, ids ...string) rpc.Map {
 		return m("application_name", group, "process_name", name, "state", state, "forced_reason", reason,
 			"running_identifiers", identifiers(ids...))
 	}
-	d.want([]any{line("app", "one", "RUNNING", "", "n1"), line("app", "two", "RUNNING", "", "n2")},
+	d.Want([]any{line("app", "one", "RUNNING", "", "n1"), line("app", "two", "RUNNING", "", "n2")},
 		"supvisors.test_start_application", "CONFIG", "app")
-	d.want([]any{}, "supvisors.test_start_application", "CONFIG", "empty")
-	d.want([]any{line("single", "mono1", "RUNNING", "", "n3"), line("single", "mono2", "RUNNING", "", "n3")},
+	d.Want([]any{}, "supvisors.test_start_application", "CONFIG", "empty")
+	d.Want([]any{line("single", "mono1", "RUNNING", "", "n3"), line("single", "mono2", "RUNNING", "", "n3")},
 		"supvisors.test_start_application", "CONFIG", "single")
-	d.want([]any{line("loose", "lo1", "RUNNING", "", "n1"), line("loose", "lo2", "RUNNING", "", "n1")},
+	d.Want([]any{line("loose", "lo1", "RUNNING", "", "n1"), line("loose", "lo2", "RUNNING", "", "n1")},
 		"supvisors.test_start_process", "LOCAL", "loose:*")
-	d.want([]any{line("only2", "only2", "FATAL", "No resource available")}, "supvisors.test_start_process", "LOCAL",
+	d.Want([]any{line("only2", "only2", "FATAL", "No resource available")}, "supvisors.test_start_process", "LOCAL",
 		"only2")
-	d.wantRunning("app:one")
-	d.wantFault(rpc.NotManaged, "NOT_MANAGED: loose", "supvisors.test_start_application", "CONFIG", "loose")
+	wantRunning(d, "app:one")
+	d.WantFault(rpc.NotManaged, "NOT_MANAGED: loose", "supvisors.test_start_application", "CONFIG", "loose")
 }
 
 // The cluster state is validated first, then the strategy, then the name.
 func TestStrategyFaults(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
 	names := "['CONFIG', 'LESS_LOADED', 'MOST_LOADED', 'LOCAL', 'LESS_LOADED_NODE', 'MOST_LOADED_NODE']"
 	for _, method := range []string{"start_application", "restart_application", "test_start_application",
 		"start_process", "restart_process",
@@ -148,69 +148,49 @@ func TestStrategyFaults(t *testing.T) {
 			{[]any{"CONFIG"}, "value=[...] type=<class 'list'> - type string or integer expected"},
 			{m("CONFIG", 1), "value={...} type=<class 'dict'> - type string or integer expected"},
 		} {
-			d.wantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid <enum 'StartingStrategies'> "+c.text,
+			d.WantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid <enum 'StartingStrategies'> "+c.text,
 				"supvisors."+method, c.value, "zz")
 		}
-		d.wantFault(rpc.BadName, "BAD_NAME: application=zz unknown to Supvisors", "supvisors."+method, 5, "zz")
+		d.WantFault(rpc.BadName, "BAD_NAME: application=zz unknown to Supvisors", "supvisors."+method, 5, "zz")
 	}
-	conflict, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	f.set("n1", "app:one", process.Starting, process.Running)
-	f.set("n2", "app:one", process.Starting, process.Running)
+	conflict, f := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	f.Set("n1", "app:one", process.Starting, process.Running)
+	f.Set("n2", "app:one", process.Starting, process.Running)
 	text := "INCORRECT_PARAMETERS: invalid <enum 'ConciliationStrategies'> "
-	conflict.wantFault(rpc.IncorrectParameters,
+	conflict.WantFault(rpc.IncorrectParameters,
 		text+"value=BAD - string expected in ['SENICIDE', 'INFANTICIDE', 'USER', 'STOP', 'RESTART', 'RUNNING_FAILURE']",
 		"supvisors.conciliate", "BAD")
-	conflict.wantFault(rpc.IncorrectParameters, text+"value=6 - integer expected in [0, 1, 2, 3, 4, 5]",
+	conflict.WantFault(rpc.IncorrectParameters, text+"value=6 - integer expected in [0, 1, 2, 3, 4, 5]",
 		"supvisors.conciliate", 6)
-}
-
-func TestInPython(t *testing.T) {
-	for _, c := range []struct {
-		value       any
-		text, class string
-	}{
-		{nil, "None", "NoneType"},
-		{false, "False", "bool"},
-		{-0.25, "-0.25", "float"},
-		{1e30, "1e+30", "float"},
-		{math.Inf(-1), "-Inf", "float"},
-		{7, "7", "int"},
-		{[]any{}, "[...]", "list"},
-		{rpc.Map{}, "{...}", "dict"},
-	} {
-		if text, class := formatAsPython(c.value); text != c.text || class != "<class '"+c.class+"'>" {
-			t.Errorf("%#v: %s, %s", c.value, text, class)
-		}
-	}
 }
 
 func TestEndOfTheCluster(t *testing.T) {
 	for method, restart := range map[string]bool{"restart": true, "shutdown": false} {
-		d, f := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-		d.want(true, "supvisors."+method)
+		d, f := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+		d.Want(true, "supvisors."+method)
 		for range 20 {
-			f.tick()
+			f.Tick()
 		}
-		if !reflect.DeepEqual(f.ended, []bool{restart}) {
-			t.Errorf("%s: ends %v", method, f.ended)
+		if !reflect.DeepEqual(f.Ended, []bool{restart}) {
+			t.Errorf("%s: ends %v", method, f.Ended)
 		}
 	}
 }
 
 func TestEndSync(t *testing.T) {
-	options := fakeOptions(t)
+	options := apitest.Options(t)
 	options.Sync = cluster.SyncOptions{}
 	options.Sync[rules.SyncUser] = true
-	f := newFakeCluster(t, options, samplePrograms)
-	f.meet("n1", "n2")
-	f.tick()
-	d := newDaemon(t, "", func(d *daemon) { d.deps.Cluster, d.deps.Options = f, options })
-	d.wantFault(rpc.BadName, "BAD_NAME: unknown Supvisors identifier=zz", "supvisors.end_sync", "zz")
-	d.wantFault(rpc.NotRunning, "NOT_RUNNING: Supvisors instance=n3.test:60003 is not RUNNING (STOPPED)",
+	f := apitest.NewCluster(t, options, apitest.SamplePrograms)
+	f.Meet("n1", "n2")
+	f.Tick()
+	d := apitest.NewDaemon(t, "", func(d *apitest.Daemon) { apitest.AddCluster(&d.Deps, f, options) })
+	d.WantFault(rpc.BadName, "BAD_NAME: unknown Supvisors identifier=zz", "supvisors.end_sync", "zz")
+	d.WantFault(rpc.NotRunning, "NOT_RUNNING: Supvisors instance=n3.test:60003 is not RUNNING (STOPPED)",
 		"supvisors.end_sync", "n3")
-	d.wantFault(rpc.IncorrectParameters,
+	d.WantFault(rpc.IncorrectParameters,
 		"INCORRECT_PARAMETERS: multiple identifiers=['n2.test:60002', 'n3.test:60003'] found for Supvisors master=back",
 		"supvisors.end_sync", "back")
-	d.want(true, "supvisors.end_sync", "n2")
-	d.want(m("identifier", "n2.test:60002", "nick_identifier", "n2"), "supvisors.get_master_identifier")
+	d.Want(true, "supvisors.end_sync", "n2")
+	d.Want(m("identifier", "n2.test:60002", "nick_identifier", "n2"), "supvisors.get_master_identifier")
 }

@@ -1,17 +1,18 @@
-package api
+package api_test
 
 import (
 	"log/slog"
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestChangeLogLevel(t *testing.T) {
 	level := &slog.LevelVar{}
-	d := newNodeDaemon(t, func(d *daemon) { d.deps.Level = level })
+	d := newNodeDaemon(t, func(d *apitest.Daemon) { d.Deps.Level = level })
 	for value, want := range map[any]slog.Level{
 		"critical": supervisor.LevelCritical,
 		"error":    slog.LevelError,
@@ -29,7 +30,7 @@ func TestChangeLogLevel(t *testing.T) {
 		5:          supervisor.LevelTrace,
 		3:          supervisor.LevelBlather,
 	} {
-		d.want(true, "supvisors.change_log_level", value)
+		d.Want(true, "supvisors.change_log_level", value)
 		if level.Level() != want {
 			t.Errorf("%v sets %v, want %v", value, level.Level(), want)
 		}
@@ -46,7 +47,7 @@ func TestChangeLogLevel(t *testing.T) {
 		1.0:      "1.0 type=<class 'float'> - type string or integer expected",
 		true:     "True type=<class 'bool'> - type string or integer expected",
 	} {
-		d.wantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid logger value="+text,
+		d.WantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid logger value="+text,
 			"supvisors.change_log_level", value)
 	}
 	if level.Level() != slog.LevelInfo {
@@ -57,11 +58,11 @@ func TestChangeLogLevel(t *testing.T) {
 // If the cluster has no separate log, change_log_level changes the level of the daemon's log.
 func TestLogLevelOfTheDaemon(t *testing.T) {
 	d := newNodeDaemon(t, nil)
-	d.want(true, "supvisors.change_log_level", "error")
-	d.deps.Log.Info("too little")
-	d.want(true, "supvisors.change_log_level", "debug")
-	d.deps.Log.Debug("enough")
-	log := d.ask("supervisor.readLog", 0, 0).(string)
+	d.Want(true, "supvisors.change_log_level", "error")
+	d.Deps.Log.Info("too little")
+	d.Want(true, "supvisors.change_log_level", "debug")
+	d.Deps.Log.Debug("enough")
+	log := d.Ask("supervisor.readLog", 0, 0).(string)
 	if !strings.Contains(log, "DEBG enough\n") || strings.Contains(log, "too little") {
 		t.Errorf("log: %s", log)
 	}
@@ -71,20 +72,20 @@ func TestStatisticsControl(t *testing.T) {
 	d := newNodeDaemon(t, nil)
 	status := func(host, process bool, period float64) {
 		t.Helper()
-		d.want(m("host_stats", host, "process_stats", process, "collecting_period", period),
+		d.Want(m("host_stats", host, "process_stats", process, "collecting_period", period),
 			"supvisors.get_statistics_status")
 	}
 	status(true, false, 5)
-	d.want(true, "supvisors.enable_host_statistics", false)
-	d.want(true, "supvisors.enable_process_statistics", true)
+	d.Want(true, "supvisors.enable_host_statistics", false)
+	d.Want(true, "supvisors.enable_process_statistics", true)
 	status(false, true, 5)
-	d.want(true, "supvisors.update_collecting_period", 7.5)
-	d.want(true, "supvisors.enable_host_statistics", true)
+	d.Want(true, "supvisors.update_collecting_period", 7.5)
+	d.Want(true, "supvisors.enable_host_statistics", true)
 	status(true, true, 7.5)
-	d.want(true, "supvisors.update_collecting_period", 4)
+	d.Want(true, "supvisors.update_collecting_period", 4)
 	status(true, true, 4)
 	for period, text := range map[any]string{0: "0", -1: "-1", 3600.5: "3600.5", 1e300: "1e+300"} {
-		d.wantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid collecting_period="+text+
+		d.WantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: invalid collecting_period="+text+
 			" - seconds expected above 0, 3600 at most",
 			"supvisors.update_collecting_period", period)
 	}
@@ -92,6 +93,6 @@ func TestStatisticsControl(t *testing.T) {
 }
 
 func TestLoggerLevels(t *testing.T) {
-	newNodeDaemon(t, nil).want(m("50", "critical", "40", "error", "30", "warn", "20", "info", "10", "debug", "5",
+	newNodeDaemon(t, nil).Want(m("50", "critical", "40", "error", "30", "warn", "20", "info", "10", "debug", "5",
 		"trace", "3", "blather"), "supvisors.get_logger_levels")
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"log/slog"
 	"reflect"
 	"slices"
 	"strings"
@@ -45,6 +46,7 @@ type Subscribers interface {
 // It only encodes messages that a subscriber wants.
 type Feed struct {
 	s           *supvisors
+	log         *slog.Logger
 	subscribers Subscribers
 	last        *cluster.View
 	// read is the cursor that marks which facts of the cluster views have been consumed.
@@ -55,9 +57,9 @@ type Feed struct {
 	isStateStale bool
 }
 
-// NewFeed returns the Feed of the node in deps.
-func NewFeed(deps Deps, to Subscribers) *Feed {
-	return &Feed{s: &supvisors{node: deps.Cluster, options: deps.Options, deps: deps}, subscribers: to}
+// NewFeed returns the Feed of a node.
+func NewFeed(c Cluster, log *slog.Logger, to Subscribers) *Feed {
+	return &Feed{s: &supvisors{node: c}, log: log, subscribers: to}
 }
 
 // Run publishes the changes in each new cluster view until ctx is canceled. It closes views when it returns.
@@ -317,7 +319,7 @@ func (f *Feed) publish(header string, value any) {
 	}
 	body, err := rpc.AppendJSON(nil, value)
 	if err != nil {
-		f.s.deps.Log.Error("cannot encode a message for the event interface", "header", header, "error", err)
+		f.log.Error("cannot encode a message for the event interface", "header", header, "error", err)
 		return
 	}
 	f.subscribers.Publish(header, body)

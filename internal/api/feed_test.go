@@ -1,18 +1,18 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -54,12 +54,11 @@ func (c *crowd) take(header string, members ...string) []string {
 	return all
 }
 
-func newFedCluster(t *testing.T) (*fakeCluster, *crowd) {
-	f := newFakeCluster(t, fakeOptions(t), samplePrograms)
+func newFedCluster(t *testing.T) (*apitest.Cluster, *crowd) {
+	f := apitest.NewCluster(t, apitest.Options(t), apitest.SamplePrograms)
 	c := &crowd{t: t}
-	log := &supervisor.ActivityLog{Logger: slog.New(slog.NewTextHandler(io.Discard, nil))}
-	f.seen = NewFeed(Deps{Cluster: f, Log: log}, c).publishChanges
-	return f.operate(), c
+	f.Seen = api.NewFeed(f, slog.New(slog.DiscardHandler), c).PublishChanges
+	return f.Operate(), c
 }
 
 func same(t *testing.T, what string, got []string, want ...string) {
@@ -72,7 +71,7 @@ func same(t *testing.T, what string, got []string, want ...string) {
 func TestFeedOfStart(t *testing.T) {
 	f, c := newFedCluster(t)
 	c.told = nil
-	f.set("n2", "app:one", process.Starting, process.Running)
+	f.Set("n2", "app:one", process.Starting, process.Running)
 	same(t, "events", c.take("event", "nick_identifier", "group", "name", "state", "pid", "expected"),
 		"n2 app one 10 0 true", "n2 app one 20 1000 true")
 	same(t, "process", c.take("process", "process_name", "statename", "identifiers"), "one STARTING [n2.test:60002]",
@@ -93,7 +92,7 @@ func TestFeedOfStart(t *testing.T) {
 		t.Errorf("an event has %q", got)
 	}
 	c.told = nil
-	f.set("n2", "app:one", process.Stopping, process.Stopped)
+	f.Set("n2", "app:one", process.Stopping, process.Stopped)
 	same(t, "events", c.take("event", "state", "pid"), "40 1000", "0 1000")
 	same(t, "process", c.take("process", "statecode", "identifiers"), "40 [n2.test:60002]", "0 []")
 	same(t, "application", c.take("application", "statecode"), "3", "0")
@@ -103,32 +102,24 @@ func TestFeedOfStart(t *testing.T) {
 func TestFeedOfEnds(t *testing.T) {
 	f, c := newFedCluster(t)
 	c.told = nil
-	f.set("n3", "plain", process.Starting, process.Backoff, process.Fatal)
-	f.set("n3", "plain", process.Starting, process.Running, process.Exited)
+	f.Set("n3", "plain", process.Starting, process.Backoff, process.Fatal)
+	f.Set("n3", "plain", process.Starting, process.Running, process.Exited)
 	same(t, "events", c.take("event", "state", "pid"), "10 0", "30 1000", "200 0", "10 0", "20 1000", "100 1000")
-	n3 := f.nodes[2]
-	f.mu.Lock()
-	info := n3.procs[process.ParseNamespec("plain")]
+	info := f.Process("n3", "plain")
 	info.Disabled = true
 	c.told = nil
-	f.step(n3, cluster.LocalProcess{Info: *info})
-	f.drain()
-	f.mu.Unlock()
+	f.Step("n3", cluster.LocalProcess{Info: *info})
 	same(t, "events", c.take("event", "state", "pid", "disabled"), "100 0 true")
 }
 
 // A detail that no event shows does not repeat the last event, but another failed start does.
 func TestFeedOfDetails(t *testing.T) {
 	f, c := newFedCluster(t)
-	f.set("n3", "plain", process.Starting, process.Backoff, process.Fatal)
-	n3 := f.nodes[2]
-	info := n3.procs[process.ParseNamespec("plain")]
+	f.Set("n3", "plain", process.Starting, process.Backoff, process.Fatal)
+	info := f.Process("n3", "plain")
 	report := func() {
-		f.mu.Lock()
-		defer f.mu.Unlock()
 		c.told = nil
-		f.step(n3, cluster.LocalProcess{Info: *info})
-		f.drain()
+		f.Step("n3", cluster.LocalProcess{Info: *info})
 	}
 	info.Job = true
 	info.NextRun++
@@ -144,9 +135,9 @@ func TestFeedOfDetails(t *testing.T) {
 // another node.
 func TestFeedOfSecondInstance(t *testing.T) {
 	f, c := newFedCluster(t)
-	f.set("n2", "plain", process.Starting, process.Running)
+	f.Set("n2", "plain", process.Starting, process.Running)
 	c.told = nil
-	f.set("n3", "plain", process.Starting, process.Running, process.Stopping, process.Stopped)
+	f.Set("n3", "plain", process.Starting, process.Running, process.Stopping, process.Stopped)
 	same(t, "events", c.take("event", "nick_identifier", "state"), "n3 10", "n3 20", "n3 40", "n3 0")
 	both, item := "RUNNING [n2.test:60002 n3.test:60003]", "RUNNING [n2.test:60002]"
 	same(t, "process", c.take("process", "statename", "identifiers"), both, both, both, item)
@@ -157,24 +148,17 @@ func TestFeedOfSecondInstance(t *testing.T) {
 // A removed process is published as DELETED. Disabling a process publishes no process status.
 func TestFeedOfConfiguration(t *testing.T) {
 	f, c := newFedCluster(t)
-	n2 := f.nodes[1]
-	info := n2.procs[process.ParseNamespec("app:three")]
+	info := f.Process("n2", "app:three")
 	c.told = nil
-	f.mu.Lock()
 	info.Disabled = true
-	f.step(n2, cluster.LocalProcess{Info: *info})
-	f.drain()
-	f.mu.Unlock()
+	f.Step("n2", cluster.LocalProcess{Info: *info})
 	same(t, "event", c.take("event", "name", "disabled"), "three true")
 	same(t, "process", c.take("process"))
 
 	c.told = nil
-	f.mu.Lock()
-	for _, n := range f.nodes {
-		f.step(n, cluster.LocalRemoved{Namespec: process.ParseNamespec("app:three")})
-		f.drain()
+	for _, nick := range []string{"n1", "n2", "n3"} {
+		f.Step(nick, cluster.LocalRemoved{Namespec: process.ParseNamespec("app:three")})
 	}
-	f.mu.Unlock()
 	same(t, "event", c.take("event", "nick_identifier", "name", "state"), "n1 three -1", "n2 three -1", "n3 three -1")
 	same(t, "process", c.take("process", "process_name", "statecode", "statename"), "three -1 DELETED")
 }
@@ -190,7 +174,7 @@ func TestFeedOfState(t *testing.T) {
 	same(t, "supvisors", c.take("supvisors", "fsm_statename", "starting_jobs"), "OPERATION [n1.test:60001]",
 		"OPERATION []")
 	c.told = nil
-	f.tick()
+	f.Tick()
 	same(t, "supvisors", c.take("supvisors"))
 	same(t, "instance", c.take("instance", "nick_identifier", "statename"), "n1 RUNNING", "n2 RUNNING", "n3 RUNNING")
 }
@@ -208,16 +192,16 @@ func TestFeedOfNoResource(t *testing.T) {
 			" only2 200 No resource available 0 false")
 		same(t, "process", c.take("process", "process_name", "statename"), "only2 FATAL")
 		same(t, "application", c.take("application", "application_name", "statename"), "only2 STOPPED")
-		f.tick()
+		f.Tick()
 	}
 }
 
 func TestFeedOfRepeatedSpawnError(t *testing.T) {
 	f, c := newFedCluster(t)
 	for range 2 {
-		f.tick()
+		f.Tick()
 		c.told = nil
-		f.set("n3", "plain", process.Fatal)
+		f.Set("n3", "plain", process.Fatal)
 		same(t, "events", c.take("event", "name", "state"), "plain 200")
 		same(t, "process", c.take("process", "process_name", "statename"), "plain FATAL")
 		same(t, "application", c.take("application", "application_name"), "plain")
@@ -228,7 +212,7 @@ func TestFeedOfRepeatedSpawnError(t *testing.T) {
 func TestFeedForFewEars(t *testing.T) {
 	f, c := newFedCluster(t)
 	c.told, c.wants = nil, "process"
-	f.set("n2", "app:one", process.Starting, process.Running)
+	f.Set("n2", "app:one", process.Starting, process.Running)
 	for _, m := range c.told {
 		if m.header != "process" {
 			t.Errorf("told of %s", m.header)

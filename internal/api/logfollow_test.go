@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bufio"
@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
@@ -28,16 +30,16 @@ type follower struct {
 	query  url.Values
 }
 
-func newFollower(d *daemon, query url.Values) *follower {
-	f := &follower{t: d.t, change: make(chan context.CancelCauseFunc, 1), query: query}
-	logs := Logs(d.table, d.deps)
+func newFollower(d *apitest.Daemon, query url.Values) *follower {
+	f := &follower{t: d.T, change: make(chan context.CancelCauseFunc, 1), query: query}
+	logs := api.Logs(d.Table, d.Deps)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithCancelCause(r.Context())
 		defer cancel(nil)
 		f.change <- cancel
 		logs.ServeHTTP(w, r.WithContext(ctx))
 	}))
-	d.t.Cleanup(server.Close)
+	d.T.Cleanup(server.Close)
 	f.url = server.URL
 	f.query.Set("follow", "true")
 	f.query.Set("format", "json")
@@ -49,7 +51,7 @@ func (f *follower) read(line func(output.Line)) {
 	f.t.Helper()
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, f.url+LogsPath+"?"+f.query.Encode(), nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, f.url+api.LogsPath+"?"+f.query.Encode(), nil)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -74,16 +76,16 @@ func (f *follower) read(line func(output.Line)) {
 	f.query.Set("resume", resume)
 }
 
-func newLoggingDaemon(t *testing.T, options ...string) *daemon {
+func newLoggingDaemon(t *testing.T, options ...string) *apitest.Daemon {
 	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(log.Close)
 	log.SetNode("n1")
-	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n"+strings.Join(options, "\n"),
-		func(d *daemon) { d.deps.History = log })
-	d.sup.Wait("cat", process.Running)
+	d := apitest.NewDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n"+strings.Join(options, "\n"),
+		func(d *apitest.Daemon) { d.Deps.History = log })
+	d.Sup.Wait("cat", process.Running)
 	return d
 }
 
@@ -97,7 +99,7 @@ func TestFollowOverChanges(t *testing.T) {
 	go func() {
 		for i := 0; ; i++ {
 			for _, piece := range []string{fmt.Sprintf("line %d", i), " is\nand ", "more\n"} {
-				if err := d.client.Call(t.Context(), "supervisor.sendProcessStdin", nil, "cat", piece); err != nil {
+				if err := d.Client.Call(t.Context(), "supervisor.sendProcessStdin", nil, "cat", piece); err != nil {
 					t.Error(err)
 				}
 			}
@@ -140,16 +142,16 @@ func TestFollowOverChanges(t *testing.T) {
 // A client that follows only new output receives no old lines, however often the server is replaced.
 func TestFollowSilence(t *testing.T) {
 	d := newLoggingDaemon(t)
-	d.want(true, "supervisor.sendProcessStdin", "cat", "ERROR of yesterday\n")
-	d.waitText("out", "yesterday")
+	d.Want(true, "supervisor.sendProcessStdin", "cat", "ERROR of yesterday\n")
+	d.WaitText("out", "yesterday")
 	f := newFollower(d, url.Values{"n": {"0"}, "grep": {"ERROR"}})
 	var got []string
 	for range 3 {
 		go func() { (<-f.change)(rpc.ErrTryAgain) }()
 		f.read(func(l output.Line) { got = append(got, l.Text) })
 	}
-	d.want(true, "supervisor.sendProcessStdin", "cat", "ERROR while nobody reads\n")
-	d.waitText("out", "reads")
+	d.Want(true, "supervisor.sendProcessStdin", "cat", "ERROR while nobody reads\n")
+	d.WaitText("out", "reads")
 	f.read(func(l output.Line) {
 		got = append(got, l.Text)
 		(<-f.change)(rpc.ErrTryAgain)
@@ -178,14 +180,14 @@ func TestFollowOverChangesInBacklog(t *testing.T) {
 		fmt.Fprintf(&burst, "%d\n", i)
 		fmt.Fprintf(&want, "n1 cat | %d\n", i)
 	}
-	d.want(true, "supervisor.sendProcessStdin", "cat", burst.String())
-	d.waitText("out", " 8999\n")
+	d.Want(true, "supervisor.sendProcessStdin", "cat", burst.String())
+	d.WaitText("out", " 8999\n")
 	got, query := "", url.Values{"follow": {"true"}, "since": {"1h"}}
 	for range 2 {
 		limited, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		ctx, replace := context.WithCancelCause(limited)
 		w := replacingRecorder{ResponseRecorder: httptest.NewRecorder(), replace: replace}
-		Logs(d.table, d.deps).ServeHTTP(w, httptest.NewRequestWithContext(ctx, "GET", LogsPath+"?"+query.Encode(), nil))
+		api.Logs(d.Table, d.Deps).ServeHTTP(w, httptest.NewRequestWithContext(ctx, "GET", api.LogsPath+"?"+query.Encode(), nil))
 		cancel()
 		got += w.Body.String()
 		query.Set("resume", w.Result().Trailer.Get(rpc.ResumeTrailer))
@@ -197,13 +199,13 @@ func TestFollowOverChangesInBacklog(t *testing.T) {
 
 func TestFollowedLineHasTimeOfFile(t *testing.T) {
 	d := newLoggingDaemon(t, "log_format=time")
-	d.want(true, "supervisor.sendProcessStdin", "cat", "stored\n")
-	d.waitText("out", "stored")
+	d.Want(true, "supervisor.sendProcessStdin", "cat", "stored\n")
+	d.WaitText("out", "stored")
 	f := newFollower(d, url.Values{"n": {"1"}})
 	f.read(func(l output.Line) {
-		d.waitText("out", l.Time+" "+l.Text)
+		d.WaitText("out", l.Time+" "+l.Text)
 		if l.Text == "stored" {
-			d.want(true, "supervisor.sendProcessStdin", "cat", "live\n")
+			d.Want(true, "supervisor.sendProcessStdin", "cat", "live\n")
 		} else {
 			(<-f.change)(rpc.ErrTryAgain)
 		}

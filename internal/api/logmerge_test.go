@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"errors"
@@ -11,15 +11,17 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestLogStreamNamesUnreadNodes(t *testing.T) {
-	d, w, _ := newOpsWorld(t)
+	d, w, _ := apitest.NewScriptedDaemon(t)
 	line := strings.NewReader(`{"time":"t","node":"n2","name":"two","text":"there"}` + "\n")
-	w.lines = []*http.Response{
+	w.Lines = []*http.Response{
 		{StatusCode: http.StatusOK, Body: io.NopCloser(io.MultiReader(line, iotest.ErrReader(io.ErrUnexpectedEOF)))},
 		{StatusCode: http.StatusBadGateway, Status: "502 Bad Gateway", Body: http.NoBody},
 	}
@@ -29,7 +31,7 @@ func TestLogStreamNamesUnreadNodes(t *testing.T) {
 		"n2 | (its logs cannot be read: it answers 502 Bad Gateway)\n" + absent,
 	} {
 		response := httptest.NewRecorder()
-		Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=all&n=1", nil))
+		api.Logs(d.Table, d.Deps).ServeHTTP(response, httptest.NewRequest("GET", api.LogsPath+"?nodes=all&n=1", nil))
 		if got := response.Body.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -37,12 +39,12 @@ func TestLogStreamNamesUnreadNodes(t *testing.T) {
 }
 
 func TestLogsMethodNamesUnreadNodes(t *testing.T) {
-	d, w, _ := newOpsWorld(t)
-	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not respond") }
-	want := []output.Line{unreadNodeLine("n2", "it does not respond"), unreadNodeLine("n3", "it is STOPPED")}
+	d, w, _ := apitest.NewScriptedDaemon(t)
+	w.Calls = func(string, []any) (any, error) { return nil, errors.New("it does not respond") }
+	want := []output.Line{api.UnreadNodeLine("n2", "it does not respond"), api.UnreadNodeLine("n3", "it is STOPPED")}
 	for _, programs := range []string{"", "cat"} {
 		ctx := caller.With(t.Context(), caller.Caller{Programs: programs})
-		value, err := d.table.Call(ctx, "ops.logs", []any{rpc.Map{{Name: "nodes", Value: "all"}}})
+		value, err := d.Table.Call(ctx, "ops.logs", []any{rpc.Map{{Name: "nodes", Value: "all"}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,10 +60,10 @@ func TestLogsMethodNamesUnreadNodes(t *testing.T) {
 }
 
 func TestPeerStreamEndsBetweenLinesOfOneTime(t *testing.T) {
-	d, w, _ := newOpsWorld(t)
+	d, w, _ := apitest.NewScriptedDaemon(t)
 	const at = "2020-01-01T00:00:00.000000Z"
 	const line = `{"time":"` + at + `","node":"n2","name":"two","text":"same"}` + "\n"
-	w.lines = []*http.Response{{
+	w.Lines = []*http.Response{{
 		StatusCode: http.StatusOK,
 		Header:     http.Header{rpc.ResumeTrailer: {"n2=2021-01-01T00:00:00.000000Z"}},
 		Body:       io.NopCloser(strings.NewReader(line + line)),
@@ -71,8 +73,8 @@ func TestPeerStreamEndsBetweenLinesOfOneTime(t *testing.T) {
 		Body:       io.NopCloser(strings.NewReader(line + line + line)),
 	}}
 	response := httptest.NewRecorder()
-	Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=9&follow=true", nil))
-	if got := response.Body.String(); strings.Count(got, "same") != 3 || !strings.Contains(w.asked[1], url.QueryEscape(at)) {
-		t.Errorf("got %q after the requests %q", got, w.asked)
+	api.Logs(d.Table, d.Deps).ServeHTTP(response, httptest.NewRequest("GET", api.LogsPath+"?nodes=n2&n=9&follow=true", nil))
+	if got := response.Body.String(); strings.Count(got, "same") != 3 || !strings.Contains(w.Asked[1], url.QueryEscape(at)) {
+		t.Errorf("got %q after the requests %q", got, w.Asked)
 	}
 }

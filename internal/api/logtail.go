@@ -43,7 +43,7 @@ func LogTail(deps Deps) http.Handler {
 			http.NotFound(w, r)
 			return
 		}
-		switch members := memberNames(replicaView(deps.Scheduler), caller.From(r.Context()), name); {
+		switch members := memberNames(deps.Scheduler.View(), caller.From(r.Context()), name); {
 		case len(members) > 1:
 			w.Header().Set(rpc.ReasonHeader, ambiguousNameFault(name, members).Text)
 			http.NotFound(w, r)

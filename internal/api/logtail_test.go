@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bufio"
@@ -14,16 +14,18 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
 // tails serves the log streams of a daemon as the daemon's routes do.
-func (d *daemon) tails() *httptest.Server {
+func tails(d *apitest.Daemon) *httptest.Server {
 	mux := http.NewServeMux()
-	mux.Handle("/logtail/", LogTail(d.deps))
-	mux.Handle("/mainlogtail", MainLogTail(d.deps))
+	mux.Handle("/logtail/", api.LogTail(d.Deps))
+	mux.Handle("/mainlogtail", api.MainLogTail(d.Deps))
 	server := httptest.NewServer(mux)
-	d.t.Cleanup(server.Close)
+	d.T.Cleanup(server.Close)
 	return server
 }
 
@@ -52,14 +54,14 @@ func wantBytes(t *testing.T, r io.Reader, want string) {
 }
 
 func TestLogTail(t *testing.T) {
-	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n"+
+	d := apitest.NewDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n"+
 		"[program:say]\ncommand=PLAY say o e\nstartsecs=0\nstdout_logfile=DIR/say.out\nstderr_logfile=DIR/say.err\n",
 		nil)
-	server := d.tails()
-	d.sup.Wait("cat", process.Running)
+	server := tails(d)
+	d.Sup.Wait("cat", process.Running)
 	long := strings.Repeat("0123456789abcdef", 100)
-	d.want(true, "supervisor.sendProcessStdin", "cat", long)
-	d.waitText("out", long)
+	d.Want(true, "supervisor.sendProcessStdin", "cat", long)
+	d.WaitText("out", long)
 	resp, leave := follow(t, server.URL+"/logtail/cat")
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != "text/plain;charset=utf-8" ||
 		resp.Header.Get("Last-Modified") == "" || resp.Header.Get("X-Accel-Buffering") != "no" ||
@@ -69,19 +71,19 @@ func TestLogTail(t *testing.T) {
 	body := bufio.NewReader(resp.Body)
 	wantBytes(t, body, long[len(long)-1024:])
 	for _, text := range []string{"first\n", "second\n"} {
-		d.want(true, "supervisor.sendProcessStdin", "cat", text)
+		d.Want(true, "supervisor.sendProcessStdin", "cat", text)
 		wantBytes(t, body, text)
 	}
-	if err := os.Truncate(d.sup.Path("out"), 0); err != nil {
+	if err := os.Truncate(d.Sup.Path("out"), 0); err != nil {
 		t.Fatal(err)
 	}
 	wantBytes(t, body, "==> File truncated <==\n")
-	d.want(true, "supervisor.sendProcessStdin", "cat", "third\n")
+	d.Want(true, "supervisor.sendProcessStdin", "cat", "third\n")
 	wantBytes(t, body, "third\n")
 	leave()
 
-	d.waitText("say.err", "e")
-	d.waitText("say.out", "o")
+	d.WaitText("say.err", "e")
+	d.WaitText("say.out", "o")
 	for path, want := range map[string]string{
 		"say":            "o",
 		"say:say":        "o",
@@ -98,9 +100,9 @@ func TestLogTail(t *testing.T) {
 
 // The response headers arrive at once, even if the log is empty.
 func TestLogTailAnswersAtOnce(t *testing.T) {
-	d := newDaemon(t, logged, nil)
-	d.sup.Write("out", "")
-	if resp, _ := follow(t, d.tails().URL+"/logtail/p"); resp.StatusCode != http.StatusOK {
+	d := apitest.NewDaemon(t, logged, nil)
+	d.Sup.Write("out", "")
+	if resp, _ := follow(t, tails(d).URL+"/logtail/p"); resp.StatusCode != http.StatusOK {
 		t.Errorf("got %s", resp.Status)
 	}
 }
@@ -122,28 +124,28 @@ func (s *stalled) Write([]byte) (int, error) {
 
 // The server ends the stream of a client that stops reading but stays connected.
 func TestLogTailOfClientThatStandsStill(t *testing.T) {
-	d := newDaemon(t, logged, nil)
-	d.sup.Write("out", "x")
+	d := apitest.NewDaemon(t, logged, nil)
+	d.Sup.Write("out", "x")
 	w := &stalled{ResponseRecorder: httptest.NewRecorder()}
-	LogTail(d.deps).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/logtail/p", nil))
+	api.LogTail(d.Deps).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/logtail/p", nil))
 	if until := time.Until(w.deadline); until <= 0 || until > 5*time.Minute {
 		t.Errorf("the client had %v", until)
 	}
 }
 
 func TestMainLogTail(t *testing.T) {
-	d := newDaemon(t, "", nil)
-	server := d.tails()
+	d := apitest.NewDaemon(t, "", nil)
+	server := tails(d)
 	resp, _ := follow(t, server.URL+"/mainlogtail")
 	body := bufio.NewReader(resp.Body)
 	if line, err := body.ReadString('\n'); err != nil || !strings.HasSuffix(line, "INFO supervisord started\n") {
 		t.Errorf("got %q, %v", line, err)
 	}
-	d.deps.Log.Info("more")
+	d.Deps.Log.Info("more")
 	if line, err := body.ReadString('\n'); err != nil || !strings.HasSuffix(line, "INFO more\n") {
 		t.Errorf("got %q, %v", line, err)
 	}
-	if err := os.Remove(d.sup.Path("main.log")); err != nil {
+	if err := os.Remove(d.Sup.Path("main.log")); err != nil {
 		t.Fatal(err)
 	}
 	if resp, _ := follow(t, server.URL+"/mainlogtail"); resp.StatusCode != http.StatusNotFound {
@@ -152,9 +154,9 @@ func TestMainLogTail(t *testing.T) {
 }
 
 func TestLogTailRefuses(t *testing.T) {
-	d := newDaemon(t, logged, nil)
-	d.sup.Write("out", "x")
-	server := d.tails()
+	d := apitest.NewDaemon(t, logged, nil)
+	d.Sup.Write("out", "x")
+	server := tails(d)
 	for path, want := range map[string]int{
 		"nothing":    404,
 		"p/stdnone":  404,
@@ -193,8 +195,8 @@ func TestLogTailRefuses(t *testing.T) {
 
 // If no inotify instance is available, the server asks the client to retry, and a later request succeeds.
 func TestLogTailWithoutInotify(t *testing.T) {
-	d := newDaemon(t, logged, nil)
-	d.sup.Write("out", "x")
+	d := apitest.NewDaemon(t, logged, nil)
+	d.Sup.Write("out", "x")
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
@@ -205,25 +207,25 @@ func TestLogTailWithoutInotify(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := httptest.NewRecorder()
-	LogTail(d.deps).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/logtail/p", nil))
+	api.LogTail(d.Deps).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/logtail/p", nil))
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
 	if w.Code != http.StatusServiceUnavailable || w.Header().Get("Last-Modified") != "" {
 		t.Errorf("got %d, %v", w.Code, w.Header())
 	}
-	resp, _ := follow(t, d.tails().URL+"/logtail/p")
+	resp, _ := follow(t, tails(d).URL+"/logtail/p")
 	wantBytes(t, resp.Body, "x")
 }
 
 // The option tailf_limit sets how many existing bytes a followed log starts with.
 func TestTailfLimit(t *testing.T) {
-	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n",
-		func(d *daemon) { d.deps.TailfLimit = 10 })
-	server := d.tails()
-	d.sup.Wait("cat", process.Running)
-	d.want(true, "supervisor.sendProcessStdin", "cat", "0123456789abcdef")
-	d.waitText("out", "0123456789abcdef")
+	d := apitest.NewDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n",
+		func(d *apitest.Daemon) { d.Deps.TailfLimit = 10 })
+	server := tails(d)
+	d.Sup.Wait("cat", process.Running)
+	d.Want(true, "supervisor.sendProcessStdin", "cat", "0123456789abcdef")
+	d.WaitText("out", "0123456789abcdef")
 	resp, _ := follow(t, server.URL+"/logtail/cat")
 	wantBytes(t, resp.Body, "6789abcdef")
 }

@@ -17,14 +17,6 @@ import (
 // This file lets methods take the name of an app or of a replicated program in place of a process name.
 // [cluster.View.NamesApp] decides which names are those of apps.
 
-// replicaView returns the view that has the replicas, also on a standalone daemon. The scheduler may be nil.
-func replicaView(s Scheduler) *cluster.View {
-	if s == nil {
-		return &cluster.View{}
-	}
-	return s.View()
-}
-
 // expandAppName returns "name:*" for the name of an app, and any other name unchanged.
 func expandAppName(view *cluster.View, name string) string {
 	if view.NamesApp(name) {
@@ -68,7 +60,7 @@ func (o *operations) withMemberNames(m *rpc.Method, serve handlerFunc) handlerFu
 		return p.Name == nameParam.Name || p.Name == namespecParam.Name
 	})
 	return func(ctx context.Context, a rpc.Args) (any, error) {
-		members := memberNames(replicaView(o.scheduler), caller.From(ctx), a.String(at))
+		members := memberNames(o.scheduler.View(), caller.From(ctx), a.String(at))
 		switch {
 		case len(members) == 0:
 			return serve(ctx, a)

@@ -52,7 +52,7 @@ func (o *operations) isFormerName(ctx context.Context, name string, nodes []any)
 	ns := process.ParseNamespec(name)
 	_, err := o.sup.Process(ns)
 	switch {
-	case err == nil, name == "", pattern.Is(name), o.replicaPatterns(ns) != nil, replicaView(o.scheduler).NamesApp(name):
+	case err == nil, name == "", pattern.Is(name), o.replicaPatterns(ns) != nil, o.scheduler.View().NamesApp(name):
 		return false
 	case o.catalog.Has(ns):
 		return true

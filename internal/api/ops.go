@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -127,9 +126,9 @@ type operations struct {
 	sup            *supervisor.Supervisor
 	cluster        Cluster // cluster is nil for a standalone daemon.
 	scheduler      Scheduler
-	rollouts       Rollouts      // rollouts may be nil.
-	appData        AppData       // appData may be nil.
-	problems       doctor.Lister // problems may be nil.
+	rollouts       Rollouts
+	appData        AppData
+	problems       doctor.Lister
 	domains        domainSources
 	history        *history.Log
 	marks          *logfile.TimeIndex
@@ -145,10 +144,10 @@ type operations struct {
 	members        Members
 	owners         Owners
 	catchUp        func() string
-	rulesProblems  func() *[]rules.Problem // rulesProblems may be nil.
-	rulesPaths     func() []string         // rulesPaths may be nil.
-	// clusterOptions is the configuration of the cluster.
-	clusterOptions cluster.Config
+	rulesProblems  func() *[]rules.Problem // rulesProblems is nil for a standalone daemon.
+	rulesPaths     func() []string         // rulesPaths is nil for a standalone daemon.
+	// clusterOptions is the configuration of the cluster, or nil for a standalone daemon.
+	clusterOptions *cluster.Config
 	// table is the method table that contains these methods. It is used to call a method on the local node.
 	table *rpc.Table
 	meter stats.Meter
@@ -161,12 +160,6 @@ type operations struct {
 }
 
 func newOperations(deps Deps) *operations {
-	if deps.Examine == nil {
-		deps.Examine = func(context.Context) doctor.List { return doctor.List{} }
-	}
-	if deps.Catalog == nil {
-		deps.Catalog = catalog.Open("", slog.Default())
-	}
 	return &operations{
 		topology:        newTopology(deps),
 		sup:             deps.Supervisor,

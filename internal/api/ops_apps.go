@@ -65,9 +65,6 @@ func (o *operations) appsMethod() rpc.Method {
 }
 
 func (o *operations) describeVersions(apps []ops.App) {
-	if o.rollouts == nil {
-		return
-	}
 	for i, app := range apps {
 		version := o.rollouts.FindVersion(rollout.NewSubject(rollout.App, app.Name), app.Version)
 		apps[i].Commit = version.Commit.OrNil()

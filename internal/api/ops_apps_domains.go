@@ -18,7 +18,7 @@ type Traffic interface {
 	Recent(ctx context.Context, charted []process.Namespec) func(program process.Namespec) ops.Traffic
 }
 
-// domainSources provides what ops.apps says about programs with a domain. Its fields are nil without an ingress.
+// domainSources provides what ops.apps says about programs with a domain.
 type domainSources struct {
 	certificates Certificates
 	traffic      Traffic
@@ -26,9 +26,6 @@ type domainSources struct {
 
 // addTo sets the domains and the traffic of the programs. It asks the other nodes only if a program has a domain.
 func (s domainSources) addTo(ctx context.Context, apps []ops.App, view *cluster.View, withHistory bool) {
-	if s.certificates == nil || s.traffic == nil {
-		return
-	}
 	withDomain := map[process.Namespec]*ops.AppProgram{}
 	for _, app := range apps {
 		for _, p := range view.ProgramsOf(app.Name) {
@@ -57,7 +54,7 @@ func (s domainSources) describeFailingPaths(
 	ctx context.Context, problems []doctor.Problem, programs ...*cluster.ProgramView,
 ) (lines []string) {
 	hasDomain := func(p *cluster.ProgramView) bool { return p.Options.HasDomain }
-	if s.traffic == nil || !slices.ContainsFunc(programs, hasDomain) {
+	if !slices.ContainsFunc(programs, hasDomain) {
 		return nil
 	}
 	describe := s.traffic.Recent(ctx, nil)

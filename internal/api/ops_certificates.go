@@ -49,16 +49,10 @@ func certificateMethods(certificates Certificates) []rpc.Method {
 // prepareOwnCertificate checks a change of the secret settings.OwnCertificate. See Certificates.PrepareOwn.
 func (o *operations) prepareOwnCertificate(ctx context.Context, r settings.Record) ([]settings.Record, []string, error) {
 	if r.IsRemoved {
-		if o.domains.certificates == nil {
-			return []settings.Record{r}, nil, nil
-		}
 		return o.domains.certificates.PrepareOwn(r)
 	}
 	if err := acme.CheckCertificate(r.Secret, time.Now()); err != nil {
 		return nil, nil, rpc.NewFault(rpc.Failed, err.Error())
-	}
-	if o.rollouts == nil || o.domains.certificates == nil {
-		return nil, nil, rpc.NewFault(rpc.Failed, "this daemon serves no domains")
 	}
 	if err := o.rollouts.CheckOwnCertificate(ctx); err != nil {
 		return nil, nil, err

@@ -23,7 +23,7 @@ var appVerbs = map[string]ops.Verb{
 // Such a call always waits, because only the steps of the operation can tell whether the caller is permitted.
 func withAppOperation(o *operations, m rpc.Method, next handlerFunc) handlerFunc {
 	verb, takesApps := appVerbs[m.Name]
-	if !takesApps || o.scheduler == nil {
+	if !takesApps {
 		return next
 	}
 	runner := NewRunner((&controlService{daemon: o}).call)

@@ -78,7 +78,7 @@ func isName(name string) func(string) bool { return func(other string) bool { re
 // unknown name it returns an error, together with the reports of a former process of that name.
 func (o *operations) crashesOf(ctx context.Context, name string) ([]crash.Report, error) {
 	client, ns := caller.From(ctx), process.ParseNamespec(name)
-	view := replicaView(o.scheduler)
+	view := o.scheduler.View()
 	members := o.replicaPatterns(ns)
 	switch app := process.ParseNamespec(ns.Group); {
 	case view.NamesApp(name), ns.WholeGroup() && (len(view.ProgramsOf(ns.Group)) > 0 || o.catalog.Has(app)):

@@ -105,9 +105,6 @@ func (o *operations) admitDataRequest(ctx context.Context, role rpc.Access, app,
 
 // describeData adds a line about its data to each sticky app.
 func (o *operations) describeData(ctx context.Context, apps []ops.App) {
-	if o.appData == nil {
-		return
-	}
 	for i, app := range apps {
 		if data, isSticky := o.appData.SummarizeData(ctx, app.Name); isSticky {
 			if slices.ContainsFunc(o.scheduler.View().ProgramsOf(app.Name), couldSpread) {

@@ -219,9 +219,6 @@ func (o *operations) checkDrainKeepsData(ctx context.Context, isForced bool) (wa
 		defer cancel()
 	}
 	v := o.cluster.View()
-	if o.appData == nil {
-		return nil, nil
-	}
 	var reasons []string
 	for _, app := range listDepartingApps(v) {
 		left, err := o.appData.CheckDeparture(ctx, app, v.Self.Nick, isForced)

@@ -1,23 +1,25 @@
 package api
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// laggingWorld is an opsWorld whose next views show the given drains of n2.
+// laggingWorld is a scriptedCluster whose next views show the given drains of n2.
 type laggingWorld struct {
-	*opsWorld
+	*scriptedCluster
 	Membership
 	views chan *cluster.View
 }
 
-func newLaggingWorld(world *opsWorld, drains []*cluster.Drain) *laggingWorld {
-	w := &laggingWorld{opsWorld: world, views: make(chan *cluster.View, len(drains))}
+func newLaggingWorld(world *scriptedCluster, drains []*cluster.Drain) *laggingWorld {
+	w := &laggingWorld{scriptedCluster: world, views: make(chan *cluster.View, len(drains))}
 	for _, drain := range drains {
 		v := w.View()
 		v.Instances[1].Drain = drain
@@ -29,7 +31,7 @@ func newLaggingWorld(world *opsWorld, drains []*cluster.Drain) *laggingWorld {
 func (w *laggingWorld) Watch() (<-chan *cluster.View, func()) { return w.views, func() {} }
 
 func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
-	d, world, _ := newOpsWorld(t)
+	world := &scriptedCluster{}
 	failures := []cluster.FailedSpare{{Reason: "the spare cannot start"}}
 	for name, c := range map[string]struct {
 		attempt int
@@ -43,12 +45,12 @@ func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
 		"later attempt": {attempt: 2, drains: []*cluster.Drain{{Attempt: 1}, {Attempt: 3}}},
 		"release 0.4":   {attempt: 0, drains: []*cluster.Drain{nil, {}}},
 	} {
-		world.calls = func(string, []any) (any, error) {
+		world.respond = func() (any, error) {
 			return []any{rpc.Map{{Name: "attempt", Value: c.attempt}}}, nil
 		}
 		synctest.Test(t, func(t *testing.T) {
 			w := newLaggingWorld(world, c.drains)
-			deps := d.deps
+			deps := Deps{IsClustered: true, History: &history.Log{}, ClusterDeps: ClusterDeps{Options: &cluster.Config{}}}
 			deps.Cluster, deps.Membership = w, w
 			o, n2, start := newOperations(deps), target{identifier: "h2:1", name: "n2"}, time.Now()
 			begun, err := o.beginDrain(t.Context(), n2, false)
@@ -61,4 +63,20 @@ func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
 			}
 		})
 	}
+}
+
+// scriptedCluster is the node n1 of a cluster in which the responses of n2 are scripted.
+type scriptedCluster struct {
+	Cluster
+	respond func() (any, error)
+}
+
+func (*scriptedCluster) View() *cluster.View {
+	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "h1:1", Nick: "n1"}, State: cluster.InstanceRunning}
+	peer := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "h2:1", Nick: "n2"}, State: cluster.InstanceRunning}
+	return &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, peer}}
+}
+
+func (c *scriptedCluster) Call(context.Context, string, string, ...any) (any, error) {
+	return c.respond()
 }

@@ -69,7 +69,7 @@ func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list
 			out = "!"
 			name = name[1:]
 		}
-		name = expandAppName(replicaView(o.scheduler), name)
+		name = expandAppName(o.scheduler.View(), name)
 		if forms := o.replicaPatterns(process.ParseNamespec(name)); forms != nil {
 			for _, form := range forms {
 				list = append(list, out+form)

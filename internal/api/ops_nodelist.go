@@ -48,7 +48,7 @@ func measureHost(stateDir string) ops.HostInfo {
 // listNodes implements ops.nodes. It needs no Master, and asks all reachable members concurrently.
 func (o *operations) listNodes(ctx context.Context) []ops.Node {
 	view := o.view()
-	replicas := countReplicasByNick(replicaView(o.scheduler), caller.From(ctx))
+	replicas := countReplicasByNick(o.scheduler.View(), caller.From(ctx))
 	managed := countManagedByNick(view, caller.From(ctx))
 	targets, _ := o.resolveTargets([]any{"all"}) // The name "all" is always valid.
 	// The slice is preallocated, so that append does not move elements that goroutines are writing to.

@@ -76,24 +76,19 @@ func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]ops.PlanSt
 		return nil, detailedConfigFault(ctx, err)
 	}
 	steps := append(PlanSteps(o.history.Node(), planned), o.planIngress(cfg.Ingress)...)
-	if o.running != nil {
-		for _, p := range config.PendingRestart(o.running, cfg) {
-			name := "[" + p.Section + "]"
-			if len(steps) == 0 || steps[len(steps)-1].Name != name {
-				steps = append(steps, ops.PlanStep{Node: o.history.Node(), Name: name, Action: reloadAction})
-			}
-			last := &steps[len(steps)-1]
-			last.Options = append(last.Options, p.Key)
+	for _, p := range config.PendingRestart(o.running, cfg) {
+		name := "[" + p.Section + "]"
+		if len(steps) == 0 || steps[len(steps)-1].Name != name {
+			steps = append(steps, ops.PlanStep{Node: o.history.Node(), Name: name, Action: reloadAction})
 		}
+		last := &steps[len(steps)-1]
+		last.Options = append(last.Options, p.Key)
 	}
 	return steps, nil
 }
 
 // planIngress returns a step if an [ingress] section differs from the one in force.
 func (o *operations) planIngress(next config.Ingress) []ops.PlanStep {
-	if o.appliedIngress == nil {
-		return nil
-	}
 	applied, obstacle := o.appliedIngress()
 	changed := applied.ChangedOptions(next)
 	if len(changed) == 0 {

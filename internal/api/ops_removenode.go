@@ -62,7 +62,7 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	if change.Error != "" {
 		return change
 	}
-	if n == view.Self && o.rollouts != nil {
+	if n == view.Self {
 		if err := o.rollouts.HandOverVersions(ctx); err != nil {
 			change.Error = err.Error()
 			return change

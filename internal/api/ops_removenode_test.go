@@ -10,12 +10,13 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// removalWorld is an opsWorld whose next view shows that n2 is down for the given reason.
+// removalWorld is a scriptedCluster whose next view shows that n2 is down for the given reason.
 type removalWorld struct {
-	*opsWorld
+	*scriptedCluster
 	Membership
 	down        cluster.DownKind
 	isForgotten bool
@@ -39,7 +40,7 @@ func (w *removalWorld) Watch() (<-chan *cluster.View, func()) {
 }
 
 func TestRemovalOfNodeThatHasJustDied(t *testing.T) {
-	d, world, _ := newOpsWorld(t)
+	world := &scriptedCluster{}
 	silence := errors.New("it does not respond")
 	for name, c := range map[string]struct {
 		response  error
@@ -51,9 +52,9 @@ func TestRemovalOfNodeThatHasJustDied(t *testing.T) {
 		"restarting": {response: silence, down: cluster.WasRestarted, wantError: "repeat the command"},
 		"refusing":   {response: rpc.NewFault(rpc.Failed, "it has data"), down: cluster.WasLost, wantError: "it has data"},
 	} {
-		world.calls = func(string, []any) (any, error) { return nil, c.response }
-		w := &removalWorld{opsWorld: world, down: c.down}
-		deps := d.deps
+		world.respond = func() (any, error) { return nil, c.response }
+		w := &removalWorld{scriptedCluster: world, down: c.down}
+		deps := Deps{IsClustered: true, History: &history.Log{}, ClusterDeps: ClusterDeps{Options: &cluster.Config{}}}
 		deps.Cluster, deps.Membership, deps.Members, deps.Running = w, w, uncertifiedMembers{}, &config.Config{}
 		synctest.Test(t, func(t *testing.T) {
 			got := newOperations(deps).removeNode(t.Context(), target{identifier: "h2:1", name: "n2"})

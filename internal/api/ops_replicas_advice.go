@@ -19,7 +19,7 @@ func (o *operations) adviseOnConflict(ctx context.Context, r cluster.ReplicaView
 	ctx, cancel := transit.WithTimeout(ctx, crashReportTimeout)
 	defer cancel()
 	t := target{name: r.Nick}
-	if r.Identifier != replicaView(o.scheduler).Self.Identifier {
+	if r.Identifier != o.scheduler.View().Self.Identifier {
 		t.identifier = r.Identifier
 	}
 	var report crash.Report

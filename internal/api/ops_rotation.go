@@ -17,7 +17,7 @@ type AuthorityRotator interface {
 	SoleAuthority() string
 }
 
-// rotateAuthorityMethod returns ops.rotate_authority. certificates is nil without an ingress.
+// rotateAuthorityMethod returns ops.rotate_authority.
 func rotateAuthorityMethod(rotator AuthorityRotator, certificates Certificates) rpc.Method {
 	return rpc.Method{
 		Name: "ops.rotate_authority",
@@ -44,7 +44,7 @@ func rotateAuthorityMethod(rotator AuthorityRotator, certificates Certificates) 
 				authority = prepared.Authority
 			}
 			rotation, err := rotator.RotateAuthority(ctx, authority)
-			if err != nil || certificates == nil {
+			if err != nil {
 				return rotation, memberFault(err)
 			}
 			// The nodes that were left out are cut off by now, so they get none of the new keys.

@@ -163,7 +163,7 @@ func (o *operations) checkRebalanceKeepsData(
 	ctx context.Context, v *cluster.View, app string, warnings map[departure][]string,
 ) error {
 	for _, p := range v.ProgramsOf(app) {
-		if o.appData == nil || p.Definition.Version == 0 || p.Options.IsExclusive {
+		if p.Definition.Version == 0 || p.Options.IsExclusive {
 			continue
 		}
 		counts := map[string]int{}

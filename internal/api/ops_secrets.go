@@ -119,7 +119,7 @@ func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, 
 		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
 	_, exists := view.Settings.Get(r.Key)
-	if r.IsRemoved && !exists && (o.rollouts == nil || !o.rollouts.HasDisplacedSecret(ctx, app, r.Name)) {
+	if r.IsRemoved && !exists && !o.rollouts.HasDisplacedSecret(ctx, app, r.Name) {
 		return nil, rpc.NewFault(rpc.BadName, app+" has no secret "+r.Name)
 	}
 	covered, err := o.storeSecrets(ctx, r)

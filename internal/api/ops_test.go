@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"context"
@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -24,71 +26,18 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// opsWorld is one node of a three-node cluster. The responses of n2 are scripted, and n3 is down.
-type opsWorld struct {
-	*fakeCluster
-	asked []string
-	calls func(method string, args []any) (any, error)
-	// lines holds the responses of n2 to successive log requests. If it is nil, n2 always sends the same line.
-	lines []*http.Response
-}
-
-func (w *opsWorld) View() *cluster.View {
-	self := &cluster.InstanceView{
-		Identity: cluster.Identity{Identifier: "h1:1", Nick: "n1"},
-		State:    cluster.InstanceRunning,
-	}
-	two := process.Namespec{Group: "two", Process: "two"}
-	return &cluster.View{Self: self, Instances: []*cluster.InstanceView{self,
-		{Identity: cluster.Identity{Identifier: "h2:1", Nick: "n2"}, State: cluster.InstanceRunning},
-		{Identity: cluster.Identity{Identifier: "h3:1", Nick: "n3"}, State: cluster.InstanceStopped}},
-		Applications: []*cluster.ApplicationView{{Name: "two", Processes: []*cluster.ProcessView{{Namespec: two}}}}}
-}
-
-func (w *opsWorld) Request(_ context.Context, _, identifier, path string, _ []byte) (*http.Response, error) {
-	w.asked = append(w.asked, identifier+path)
-	if len(w.lines) > 0 {
-		next := w.lines[0]
-		w.lines = w.lines[1:]
-		return next, nil
-	}
-	return &http.Response{
-		StatusCode: http.StatusOK,
-		Body:       io.NopCloser(strings.NewReader(`{"time":"t","node":"n2","name":"two","text":"there"}`)),
-	}, nil
-}
-
-func (w *opsWorld) Call(_ context.Context, identifier, method string, args ...any) (any, error) {
-	w.asked = append(w.asked, identifier)
-	return w.calls(method, args)
-}
-
-func newOpsWorld(t *testing.T) (*daemon, *opsWorld, *history.Log) {
-	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(log.Close)
-	log.SetNode("n1")
-	w := &opsWorld{}
-	d := newDaemon(t, "[program:cat]\ncommand=cat\nstartsecs=0\n", func(d *daemon) {
-		d.deps.History, d.deps.Cluster = log, w
-	})
-	return d, w, log
-}
-
 // TestHistoryOfNodes checks that the histories of the nodes are merged by time. An unresponsive node is
 // skipped, but ops.on reports it.
 func TestHistoryOfNodes(t *testing.T) {
-	d, w, log := newOpsWorld(t)
+	d, w, log := apitest.NewScriptedDaemon(t)
 	log.Add(history.Record{Kind: history.Command, Name: "cat", Text: "here"})
-	w.calls = func(method string, args []any) (any, error) {
+	w.Calls = func(method string, args []any) (any, error) {
 		if options := args[0].(rpc.Map); method != "ops.history" || len(options) != 7 {
 			return nil, errors.New("asked for " + method)
 		}
 		return []any{rpc.Map{{Name: "time", Value: "2001-01-01T00:00:00.000000Z"}, {Name: "text", Value: "there"}}}, nil
 	}
-	value, err := d.call("ops.history", rpc.Map{{Name: "nodes", Value: "all"}})
+	value, err := d.Call("ops.history", rpc.Map{{Name: "nodes", Value: "all"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,8 +49,8 @@ func TestHistoryOfNodes(t *testing.T) {
 	if got := strings.Join(texts, " "); got != "there here" {
 		t.Errorf("got %s", got)
 	}
-	w.calls = func(string, []any) (any, error) { return nil, &rpc.Fault{Code: rpc.BadName, Text: "BAD_NAME: x"} }
-	value, err = d.call("ops.on", "n3,n2", "supervisor.getProcessInfo", []any{"x"})
+	w.Calls = func(string, []any) (any, error) { return nil, &rpc.Fault{Code: rpc.BadName, Text: "BAD_NAME: x"} }
+	value, err = d.Call("ops.on", "n3,n2", "supervisor.getProcessInfo", []any{"x"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +60,7 @@ func TestHistoryOfNodes(t *testing.T) {
 		responses[1].Code != rpc.BadName {
 		t.Errorf("%+v, %v", responses, err)
 	}
-	if got := strings.Join(w.asked, " "); got != "h2:1 h2:1" {
+	if got := strings.Join(w.Asked, " "); got != "h2:1 h2:1" {
 		t.Errorf("asked %s", got)
 	}
 	for _, args := range [][]any{
@@ -120,7 +69,7 @@ func TestHistoryOfNodes(t *testing.T) {
 		{"n2", "system.multicall"},
 		{"n2", "nothing.there"},
 	} {
-		if _, err := d.call("ops.on", args...); err == nil {
+		if _, err := d.Call("ops.on", args...); err == nil {
 			t.Errorf("%v is done", args)
 		}
 	}
@@ -128,38 +77,38 @@ func TestHistoryOfNodes(t *testing.T) {
 
 // TestNamesOfNodes checks that a query for several nodes may name a process that only some of them have.
 func TestNamesOfNodes(t *testing.T) {
-	d, w, log := newOpsWorld(t)
+	d, w, log := apitest.NewScriptedDaemon(t)
 	log.Add(history.Record{Kind: history.Command, Name: "cat", Text: "here"})
-	w.calls = func(_ string, args []any) (any, error) {
+	w.Calls = func(_ string, args []any) (any, error) {
 		if names, _ := args[0].(rpc.Map).Get("names"); !reflect.DeepEqual(names, []any{"cat", "[t]wo"}) {
 			t.Errorf("asked for %v", names)
 		}
 		return []any{}, nil
 	}
-	value, err := d.call("ops.history", rpc.Map{{Name: "nodes", Value: "all"}, {Name: "names", Value: "cat,two"}})
+	value, err := d.Call("ops.history", rpc.Map{{Name: "nodes", Value: "all"}, {Name: "names", Value: "cat,two"}})
 	if list, _ := value.([]any); err != nil || len(list) != 1 {
 		t.Errorf("%v, %v", value, err)
 	}
-	w.calls = func(string, []any) (any, error) { return nil, rpc.NewFault(rpc.BadName, "three") }
+	w.Calls = func(string, []any) (any, error) { return nil, rpc.NewFault(rpc.BadName, "three") }
 	for names, want := range map[string]string{
 		"two":     "n2 two | there\n",
 		"two,cat": "n2 two | there\n",
 		"three":   "BAD_NAME",
 	} {
 		response := httptest.NewRecorder()
-		Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=n2&names="+names, nil))
+		api.Logs(d.Table, d.Deps).ServeHTTP(response, httptest.NewRequest("GET", api.LogsPath+"?nodes=n2&names="+names, nil))
 		if got := response.Body.String(); !strings.Contains(got, want) {
 			t.Errorf("the logs of %s: %s, want %s", names, got, want)
 		}
 	}
-	if got := strings.Join(w.asked, " "); !strings.Contains(got, url.QueryEscape("[t]wo")) {
+	if got := strings.Join(w.Asked, " "); !strings.Contains(got, url.QueryEscape("[t]wo")) {
 		t.Errorf("asked %s", got)
 	}
 }
 
 // TestFollowOfNodes checks that following the logs of another node continues across an upgrade of that node.
 func TestFollowOfNodes(t *testing.T) {
-	d, w, _ := newOpsWorld(t)
+	d, w, _ := apitest.NewScriptedDaemon(t)
 	const later = "2026-12-24T10:32:07.123456Z"
 	stream := func(line string, trailer http.Header) *http.Response {
 		return &http.Response{
@@ -169,23 +118,23 @@ func TestFollowOfNodes(t *testing.T) {
 				`"}` + "\n")),
 		}
 	}
-	w.lines = []*http.Response{stream("before", http.Header{rpc.ResumeTrailer: {url.Values{"n2": {later}}.Encode()}}),
+	w.Lines = []*http.Response{stream("before", http.Header{rpc.ResumeTrailer: {url.Values{"n2": {later}}.Encode()}}),
 		stream("after", nil)}
 	response := httptest.NewRecorder()
-	Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=0&follow=true", nil))
+	api.Logs(d.Table, d.Deps).ServeHTTP(response, httptest.NewRequest("GET", api.LogsPath+"?nodes=n2&n=0&follow=true", nil))
 	if got, want := response.Body.String(), "n2 two | before\nn2 two | after\nn2 | (the log stream of this node has ended)\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if len(w.asked) != 2 || !strings.Contains(w.asked[0], "n=0") || strings.Contains(w.asked[1], "n=0") ||
-		!strings.Contains(w.asked[1], url.QueryEscape(later)) {
-		t.Errorf("asked %q", w.asked)
+	if len(w.Asked) != 2 || !strings.Contains(w.Asked[0], "n=0") || strings.Contains(w.Asked[1], "n=0") ||
+		!strings.Contains(w.Asked[1], url.QueryEscape(later)) {
+		t.Errorf("asked %q", w.Asked)
 	}
 }
 
 // TestWhyOfALoop checks that ops.why names the user who started a process, even after many automatic restarts.
 func TestWhyOfALoop(t *testing.T) {
-	d, w, log := newOpsWorld(t)
-	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not respond") }
+	d, w, log := apitest.NewScriptedDaemon(t)
+	w.Calls = func(string, []any) (any, error) { return nil, errors.New("it does not respond") }
 	add := func(state, text string, event history.Event) {
 		log.Add(history.Record{
 			Kind:  history.Process,
@@ -201,12 +150,12 @@ func TestWhyOfALoop(t *testing.T) {
 		add("STARTING", "started again by itself", history.EventRestart)
 	}
 	for _, here := range []bool{true, false} {
-		value, err := d.call("ops.why", "cat", here)
+		value, err := d.Call("ops.why", "cat", here)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var reason Why
-		if err := rpc.Assign(&reason, value); err != nil || len(reason.Causes) != maxCauses ||
+		var reason api.Why
+		if err := rpc.Assign(&reason, value); err != nil || len(reason.Causes) != api.MaxCauses ||
 			!strings.HasSuffix(reason.Text, "by ops from 10.0.0.7") {
 			t.Errorf("here %v: %d causes, %v:\n%s", here, len(reason.Causes), err, reason.Text)
 		}
@@ -216,8 +165,8 @@ func TestWhyOfALoop(t *testing.T) {
 // TestWhyWhereItRuns checks that ops.why reports the latest state change, and also that the process is running
 // on another node.
 func TestWhyWhereItRuns(t *testing.T) {
-	d, w, _ := newOpsWorld(t)
-	w.calls = func(string, []any) (any, error) {
+	d, w, _ := apitest.NewScriptedDaemon(t)
+	w.Calls = func(string, []any) (any, error) {
 		record := rpc.Map{
 			{Name: "time", Value: history.FormatTime(time.Now().Add(time.Hour))},
 			{Name: "kind", Value: "process"},
@@ -230,7 +179,7 @@ func TestWhyWhereItRuns(t *testing.T) {
 			{Name: "causes", Value: []any{record}},
 		}, nil
 	}
-	value, err := d.call("ops.why", "cat")
+	value, err := d.Call("ops.why", "cat")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,17 +191,17 @@ func TestWhyWhereItRuns(t *testing.T) {
 
 // TestOnIsNoWayAround checks that a read-only user cannot use ops.on to change other nodes.
 func TestOnIsNoWayAround(t *testing.T) {
-	d, w, _ := newOpsWorld(t)
+	d, w, _ := apitest.NewScriptedDaemon(t)
 	ctx := rpc.WithAccess(t.Context(), rpc.Read)
-	if _, err := d.table.Call(ctx, "ops.on", []any{"n2", "supervisor.stopProcess",
-		[]any{"cat"}}); rpc.AsFault(err).Code != rpc.Forbidden || len(w.asked) > 0 {
-		t.Errorf("%v, asked %v", err, w.asked)
+	if _, err := d.Table.Call(ctx, "ops.on", []any{"n2", "supervisor.stopProcess",
+		[]any{"cat"}}); rpc.AsFault(err).Code != rpc.Forbidden || len(w.Asked) > 0 {
+		t.Errorf("%v, asked %v", err, w.Asked)
 	}
 }
 
 // TestHistoryOptions checks that the fault for an invalid option names that option.
 func TestHistoryOptions(t *testing.T) {
-	d, _, log := newOpsWorld(t)
+	d, _, log := apitest.NewScriptedDaemon(t)
 	for member, value := range map[string]any{
 		"colour": "red",
 		"n":      "few",
@@ -260,7 +209,7 @@ func TestHistoryOptions(t *testing.T) {
 		"names":  5,
 		"wait":   "x",
 	} {
-		_, err := d.call("ops.history", rpc.Map{{Name: member, Value: value}})
+		_, err := d.Call("ops.history", rpc.Map{{Name: member, Value: value}})
 		if fault := rpc.AsFault(err); fault.Code != rpc.IncorrectParameters || !strings.Contains(fault.Text, member) {
 			t.Errorf("%s=%v: %v", member, value, err)
 		}
@@ -282,7 +231,7 @@ func TestHistoryOptions(t *testing.T) {
 		"n*":       1,
 		"x*":       0,
 	} {
-		value, err := d.call("ops.history", rpc.Map{{Name: "names", Value: []any{name}}})
+		value, err := d.Call("ops.history", rpc.Map{{Name: "names", Value: []any{name}}})
 		if list, _ := value.([]any); found < 0 && rpc.AsFault(err).Code != rpc.BadName ||
 			found >= 0 && (err != nil || len(list) != found) {
 			t.Errorf("%s: %v, %v", name, value, err)
@@ -292,8 +241,8 @@ func TestHistoryOptions(t *testing.T) {
 
 // TestLogsOptions checks that a numeric option may be a number or a string from a URL query.
 func TestLogsOptions(t *testing.T) {
-	d, _, _ := newOpsWorld(t)
-	logs := Logs(d.table, d.deps)
+	d, _, _ := apitest.NewScriptedDaemon(t)
+	logs := api.Logs(d.Table, d.Deps)
 	for _, c := range []struct {
 		member string
 		value  any
@@ -313,14 +262,14 @@ func TestLogsOptions(t *testing.T) {
 		{"colour", "red", false},
 	} {
 		if c.member != "format" && c.member != "follow" {
-			_, err := d.call("ops.logs", rpc.Map{{Name: c.member, Value: c.value}})
+			_, err := d.Call("ops.logs", rpc.Map{{Name: c.member, Value: c.value}})
 			if (err == nil) != c.right || err != nil &&
 				(rpc.AsFault(err).Code != rpc.IncorrectParameters || !strings.Contains(err.Error(), c.member)) {
 				t.Errorf("%s=%v: %v", c.member, c.value, err)
 			}
 		}
 		w := httptest.NewRecorder()
-		logs.ServeHTTP(w, httptest.NewRequest("GET", LogsPath+"?"+url.Values{c.member: {fmt.Sprint(c.value)}}.Encode(),
+		logs.ServeHTTP(w, httptest.NewRequest("GET", api.LogsPath+"?"+url.Values{c.member: {fmt.Sprint(c.value)}}.Encode(),
 			nil))
 		if right := w.Code == 200; right != c.right || !right && !strings.Contains(w.Body.String(), c.member) {
 			t.Errorf("GET %s=%v: %d %s", c.member, c.value, w.Code, w.Body)
@@ -336,17 +285,17 @@ func TestWhyAfterCrash(t *testing.T) {
 	}
 	t.Cleanup(log.Close)
 	once := "if [ -e %(here)s/once ]; then echo fine; exec sleep 1000; fi; touch %(here)s/once; echo cannot reach db1; exit 3"
-	d := newDaemon(t, "[program:web]\ncommand=sh -c '"+once+"'\nstartsecs=0\nautostart=false\n",
-		func(d *daemon) { d.deps.History = log })
-	if _, err := d.call("supervisor.startProcess", "web"); err != nil {
+	d := apitest.NewDaemon(t, "[program:web]\ncommand=sh -c '"+once+"'\nstartsecs=0\nautostart=false\n",
+		func(d *apitest.Daemon) { d.Deps.History = log })
+	if _, err := d.Call("supervisor.startProcess", "web"); err != nil {
 		t.Fatal(err)
 	}
 	supervisortest.Until(t, "web runs again", func() bool {
-		p, err := d.sup.Process(process.ParseNamespec("web"))
+		p, err := d.Sup.Process(process.ParseNamespec("web"))
 		return err == nil && p.Info.State == process.Running && p.Info.Restarts == 1
 	})
-	var reason Why
-	value, err := d.call("ops.why", "web")
+	var reason api.Why
+	value, err := d.Call("ops.why", "web")
 	if err == nil {
 		err = rpc.Assign(&reason, value)
 	}
@@ -368,7 +317,7 @@ func TestDoctor(t *testing.T) {
 		{Severity: doctor.Warning, Check: doctor.Versions, Problem: "a"},
 		{Severity: doctor.Warning, Check: doctor.Disk, Problem: "b"},
 	}
-	w := &opsWorld{calls: func(string, []any) (any, error) {
+	w := &apitest.ScriptedCluster{Calls: func(string, []any) (any, error) {
 		var list []any
 		for _, p := range append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Log, Problem: "c"}) {
 			list = append(list, rpc.Map{
@@ -382,13 +331,14 @@ func TestDoctor(t *testing.T) {
 		}
 		return list, nil
 	}}
-	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
-		d.deps.History, d.deps.Cluster, d.deps.Examine = log, w, func(context.Context) doctor.List {
+	d := apitest.NewDaemon(t, "[program:cat]\ncommand=cat\n", func(d *apitest.Daemon) {
+		apitest.AddCluster(&d.Deps, w, cluster.Config{})
+		d.Deps.History, d.Deps.Examine = log, func(context.Context) doctor.List {
 			return doctor.List{Problems: doctor.Merge("n1", doctor.FoundBy("n1", found)), Unknown: []string{"n2"}}
 		}
 	})
 	for options, want := range map[string]string{"": "n1 b, n1 a", "all": "n2 c, n1 b, n1 a, n2 b"} {
-		value, err := d.call("ops.doctor", rpc.Map{{Name: "nodes", Value: options}})
+		value, err := d.Call("ops.doctor", rpc.Map{{Name: "nodes", Value: options}})
 		var got []doctor.Problem
 		if err == nil {
 			err = rpc.Assign(&got, value)
@@ -411,13 +361,13 @@ func TestPlanOfTheLastReading(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(log.Close)
-	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
-		d.deps.History, d.deps.Running = log, d.sup.Loaded()
-		d.deps.ReadConfig = func(string) (*config.Config, error) { return nil, errors.New("it is read again") }
+	d := apitest.NewDaemon(t, "[program:cat]\ncommand=cat\n", func(d *apitest.Daemon) {
+		d.Deps.History, d.Deps.Running = log, d.Sup.Loaded()
+		d.Deps.ReadConfig = func(string) (*config.Config, error) { return nil, errors.New("it is read again") }
 	})
-	d.sup.Write("supervisord.conf", "[supervisord]\nminfds=2000\n")
-	d.want([]any{[]any{[]any{}, []any{}, []any{"cat"}}}, "supervisor.reloadConfig")
-	steps, err := d.table.Call(rpc.WithAccess(t.Context(), rpc.Read), "ops.plan",
+	d.Sup.Write("supervisord.conf", "[supervisord]\nminfds=2000\n")
+	d.Want([]any{[]any{[]any{}, []any{}, []any{"cat"}}}, "supervisor.reloadConfig")
+	steps, err := d.Table.Call(rpc.WithAccess(t.Context(), rpc.Read), "ops.plan",
 		[]any{rpc.Map{{Name: "loaded", Value: true}}})
 	if text := fmt.Sprint(steps, err); !strings.Contains(text, "cat remove") ||
 		!strings.Contains(text, "[supervisord] reload") || !strings.Contains(text, "minfds") {
@@ -433,14 +383,14 @@ func TestPlanOfAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(log.Close)
-	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
-		d.deps.History = log
-		d.deps.ReadConfig = func(file string) (*config.Config, error) {
+	d := apitest.NewDaemon(t, "[program:cat]\ncommand=cat\n", func(d *apitest.Daemon) {
+		d.Deps.History = log
+		d.Deps.ReadConfig = func(file string) (*config.Config, error) {
 			return config.LoadPartly(file, config.Flags{}, nil)
 		}
 	})
-	file := d.sup.Path("other.conf")
-	d.sup.Write("other.conf", "[supervisord]\n[program:a]\ncommand=cat\nautostart=maybe\n[program:b]\n")
+	file := d.Sup.Path("other.conf")
+	d.Sup.Write("other.conf", "[supervisord]\n[program:a]\ncommand=cat\nautostart=maybe\n[program:b]\n")
 	for _, c := range []struct {
 		file   string
 		access rpc.Access
@@ -450,7 +400,7 @@ func TestPlanOfAFile(t *testing.T) {
 		{file, rpc.Admin, rpc.CantReread},
 		{"other.conf", rpc.Admin, rpc.IncorrectParameters},
 	} {
-		_, err := d.table.Call(rpc.WithAccess(t.Context(), c.access), "ops.plan",
+		_, err := d.Table.Call(rpc.WithAccess(t.Context(), c.access), "ops.plan",
 			[]any{rpc.Map{{Name: "file", Value: c.file}}})
 		fault := rpc.AsFault(err)
 		if fault.Code != c.code || c.code == rpc.CantReread &&

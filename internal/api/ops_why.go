@@ -86,7 +86,7 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	// A node that hangs delays both the list and the explanation, so both are requested concurrently.
 	listed := make(chan doctor.List, 1)
 	go func() { listed <- o.listCallerProblems(ctx) }()
-	view, ns := replicaView(o.scheduler), process.ParseNamespec(name)
+	view, ns := o.scheduler.View(), process.ParseNamespec(name)
 	program, _ := o.findReplicas(ns)
 	isApp := view.NamesApp(name)
 	switch {
@@ -124,7 +124,7 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	}
 	isAppOrProgram := isApp || program != nil
 	if isAppOrProgram && e.state != process.Running.String() {
-		e.addReason(explainClusterWait(o.view(), &o.clusterOptions))
+		e.addReason(explainClusterWait(o.view(), o.clusterOptions))
 	}
 	e.addUnknown(list.Unknown)
 	if program != nil {
@@ -245,7 +245,7 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 	hasVerdict := e.state == process.Stopped.String() && absent == nil &&
 		(clusterProcess == nil || clusterProcess.Explanation() == "")
 	if isManaged && !hasVerdict && len(running) == 0 && isDue(view, clusterProcess) {
-		e.addReason(explainObstacle(view, clusterProcess, &o.clusterOptions))
+		e.addReason(explainObstacle(view, clusterProcess, o.clusterOptions))
 	}
 	saysRunning := e.state == process.Running.String()
 	if len(running) > 0 && (!saysRunning || needsNodeLine(view, clusterProcess)) {
@@ -397,7 +397,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	if idle.clause != "" {
 		reasons = append(reasons, idle.clause)
 	}
-	if i.Start.IsZero() && i.State == process.Stopped && o.catchUp != nil {
+	if i.Start.IsZero() && i.State == process.Stopped {
 		if reason := o.catchUp(); reason != "" {
 			reasons = append(reasons, reason)
 		}

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"log/slog"
@@ -6,21 +6,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// absentWorld is an opsWorld in which n3 has a copy of the process "idle".
+// absentWorld is a ScriptedCluster in which n3 has a copy of the process "idle".
 type absentWorld struct {
-	opsWorld
+	apitest.ScriptedCluster
 	absence cluster.DownReason
 	info    cluster.ProcessInfo
 }
 
 func (w *absentWorld) View() *cluster.View {
-	v := w.opsWorld.View()
+	v := w.ScriptedCluster.View()
 	v.Instances[2].DownReason = w.absence
 	p := &cluster.ProcessView{
 		Namespec: process.ParseNamespec("idle"),
@@ -78,7 +80,7 @@ func TestWhyOnAbsentNode(t *testing.T) {
 			}
 			t.Cleanup(log.Close)
 			w := &absentWorld{absence: tt.absence, info: tt.info}
-			w.calls = func(_ string, args []any) (any, error) { // n2 was the Master when n3 was lost.
+			w.Calls = func(_ string, args []any) (any, error) { // n2 was the Master when n3 was lost.
 				causes := []any{}
 				if args[0] == "n3" {
 					causes = append(causes, rpc.Map{
@@ -89,12 +91,15 @@ func TestWhyOnAbsentNode(t *testing.T) {
 				}
 				return rpc.Map{{Name: "causes", Value: causes}}, nil
 			}
-			d := newDaemon(t, tt.config, func(d *daemon) { d.deps.History, d.deps.Cluster = log, w })
-			value, err := d.call("ops.why", "idle")
+			d := apitest.NewDaemon(t, tt.config, func(d *apitest.Daemon) {
+				d.Deps.History = log
+				apitest.AddCluster(&d.Deps, w, cluster.Config{})
+			})
+			value, err := d.Call("ops.why", "idle")
 			if err != nil {
 				t.Fatal(err)
 			}
-			var reason Why
+			var reason api.Why
 			if err := rpc.Assign(&reason, value); err != nil {
 				t.Fatal(err)
 			}

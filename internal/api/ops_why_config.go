@@ -31,8 +31,8 @@ const (
 // not be loaded. An app has no notes, because its deploy has checked and loaded it.
 func (o *operations) reviewConfig(ctx context.Context, name string) []ops.ConfigNote {
 	isDeployed := func(p *cluster.ProgramView) bool { return p.Definition.Version > 0 }
-	programs := replicaView(o.scheduler).ProgramsOf(process.ParseNamespec(name).Group)
-	if o.readConfig == nil || slices.ContainsFunc(programs, isDeployed) {
+	programs := o.scheduler.View().ProgramsOf(process.ParseNamespec(name).Group)
+	if slices.ContainsFunc(programs, isDeployed) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, configReviewTimeout)

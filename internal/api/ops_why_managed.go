@@ -27,7 +27,7 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 	if local.Info.State != process.Stopped || local.Spec.Replica != nil {
 		return idleReason{}
 	}
-	view, options := o.view(), &o.clusterOptions
+	view, options := o.view(), o.clusterOptions
 	p, hasRules := view.Process(local.Info.Namespec()), o.hasRulesFiles()
 	isManaged := isManagedProcess(view, p)
 	if isManaged && len(p.Running) == 0 {
@@ -65,7 +65,7 @@ func (o *operations) explainUnmanaged(application string) string {
 	isError := func(p rules.Problem) bool { return !p.Warning }
 	isAboutRulesFiles := func(p config.Problem) bool { return p.Key == "rules_files" }
 	switch {
-	case !o.hasRulesFiles() && o.running != nil && slices.ContainsFunc(o.running.Warnings, isAboutRulesFiles):
+	case !o.hasRulesFiles() && slices.ContainsFunc(o.running.Warnings, isAboutRulesFiles):
 		return "no rules are loaded: rules_files matches no file; supvisors check shows the pattern"
 	case !o.hasRulesFiles():
 		return "no rules are loaded; the option rules_files in [rpcinterface:supvisors] names their files, " +

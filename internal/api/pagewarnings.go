@@ -27,7 +27,7 @@ func (o *operations) newPageWarner(v *cluster.View) pageWarner {
 // check returns a warning if the named process is a replica whose page is bad on the given node, or else "".
 func (w pageWarner) check(ctx context.Context, name process.Namespec, nick string) string {
 	p, replicas := w.view.FindReplicas(name)
-	if p == nil || !p.Options.HasDomain || w.rollouts == nil {
+	if p == nil || !p.Options.HasDomain {
 		return ""
 	}
 	key := programOnNode{program: p.Name, nick: nick}

@@ -19,11 +19,9 @@ func WithLatestProblems(ctx context.Context) context.Context {
 
 // listCallerProblems returns the current list of problems, reduced to what the caller may see.
 func (o *operations) listCallerProblems(ctx context.Context) (list doctor.List) {
-	switch {
-	case o.problems == nil:
-	case ctx.Value(latestProblemsKey{}) != nil:
+	if ctx.Value(latestProblemsKey{}) != nil {
 		list = o.problems.Latest()
-	default:
+	} else {
 		list = o.problems.Refresh(ctx)
 	}
 	client := caller.From(ctx)

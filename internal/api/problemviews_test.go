@@ -1,19 +1,15 @@
 package api
 
 import (
-	"context"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestStateOfAppFollowsItsProblems(t *testing.T) {
@@ -81,38 +77,5 @@ func TestWhyQuotesNoUnrelatedRollout(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
-	}
-}
-
-// fixedLister is a Lister whose list never changes.
-type fixedLister struct {
-	doctor.Lister
-	list doctor.List
-}
-
-func (l fixedLister) Refresh(context.Context) doctor.List { return l.list }
-
-func TestWhyAndAppsKnowAFailedFirstDeploy(t *testing.T) {
-	failed := rollout.Rollout{Phase: rollout.RolledBack, Reason: "prepare_once: exit status 1"}
-	failed.Subject = rollout.NewSubject(rollout.App, "shop")
-	view := &cluster.View{}
-	list := doctor.List{Problems: doctor.Fold(nil, doctor.Facts{View: view, Rollouts: []rollout.Rollout{failed}})}
-	apps, err := listApps(view, list, caller.Caller{}, []string{"shop"})
-	if err != nil || apps[0].State != "degraded" || apps[0].Health != "down" || len(apps[0].Problems) != 1 {
-		t.Errorf("apps: got %+v, %v", apps, err)
-	}
-
-	_, _, log := newOpsWorld(t)
-	d := newDaemon(t, "", func(d *daemon) { d.deps.History, d.deps.Problems = log, fixedLister{list: list} })
-	var w Why
-	value, err := d.call("ops.why", "shop")
-	if err != nil || rpc.Assign(&w, value) != nil || !strings.Contains(w.Text, failed.Reason) {
-		t.Errorf("why: got %v, %v", value, err)
-	}
-	if strings.Contains(w.Text, "supervisorctl why shop") {
-		t.Errorf("why recommends itself:\n%s", w.Text)
-	}
-	if _, err := d.call("ops.why", "blog"); err == nil {
-		t.Error("why explains an unknown name")
 	}
 }

@@ -123,10 +123,8 @@ func (p *programs) daemonMethods() []rpc.Method {
 			Access: rpc.Admin,
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
-				if check := p.deps.CheckRestart; check != nil {
-					if err := check(); err != nil {
-						return nil, err
-					}
+				if err := p.deps.CheckRestart(); err != nil {
+					return nil, err
 				}
 				return p.requestShutdown(ctx, supervisor.Restarting), nil
 			},
@@ -206,7 +204,7 @@ func (p *programs) finishReread(c config.Changes, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.deps.ReloadRules != nil {
+	if p.deps.IsClustered {
 		// Errors in the rules files are reported in the log and by supvisors.get_rules_problems.
 		_ = p.deps.ReloadRules()
 	}

@@ -30,7 +30,7 @@ func newProcessInfo(i *process.Info, now time.Time) ops.ProcessInfo {
 // withCatchUp appends to the description of a never-started process that the node is still catching up with a
 // missed roll-out, if that is the case.
 func withCatchUp(i ops.ProcessInfo, catchUp func() string) ops.ProcessInfo {
-	if catchUp == nil || i.Start != 0 || i.State != int(process.Stopped) {
+	if i.Start != 0 || i.State != int(process.Stopped) {
 		return i
 	}
 	if reason := catchUp(); reason != "" {

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -44,33 +46,33 @@ command=DIR/plain.txt
 autostart=false
 `
 
-func mixedDaemon(t *testing.T) *daemon {
+func mixedDaemon(t *testing.T) *apitest.Daemon {
 	t.Helper()
-	d := newDaemon(t, mixed, nil)
-	d.sup.Write("plain.txt", "not executable")
+	d := apitest.NewDaemon(t, mixed, nil)
+	d.Sup.Write("plain.txt", "not executable")
 	for _, name := range []string{"cat", "pair:pair_00", "pair:pair_01"} {
-		d.sup.Wait(name, process.Running)
+		d.Sup.Wait(name, process.Running)
 	}
 	return d
 }
 
 func TestDaemonRows(t *testing.T) {
-	d := newDaemon(t, "", nil)
+	d := apitest.NewDaemon(t, "", nil)
 	state := rpc.Map{{Name: "statecode", Value: 1}, {Name: "statename", Value: "RUNNING"}}
 	for method, want := range map[string]any{
 		"getAPIVersion": "3.0", "getVersion": "3.0", "getSupervisorVersion": "4.3.0", "getIdentification": "tester",
 		"getPID": 4711, "getState": state, "getAllProcessInfo": []any{}, "getAllConfigInfo": []any{},
 		"startAllProcesses": []any{}, "stopAllProcesses": []any{}, "clearAllProcessLogs": []any{},
 	} {
-		d.want(want, "supervisor."+method)
+		d.Want(want, "supervisor."+method)
 	}
 }
 
 func TestSendRemoteCommEvent(t *testing.T) {
-	d := newDaemon(t, "", nil)
-	sub := d.sup.Bus.Subscribe(1, event.TypeRemoteCommunication)
+	d := apitest.NewDaemon(t, "", nil)
+	sub := d.Sup.Bus.Subscribe(1, event.TypeRemoteCommunication)
 	defer sub.Close()
-	d.want(true, "supervisor.sendRemoteCommEvent", "kind", "dätä")
+	d.Want(true, "supervisor.sendRemoteCommEvent", "kind", "dätä")
 	n := <-sub.C
 	if ev := n.Event.(event.RemoteCommunication); ev.Kind != "kind" || ev.Data != "dätä" {
 		t.Errorf("got %+v", ev)
@@ -84,75 +86,52 @@ func TestShutdownState(t *testing.T) {
 		"shutdown": supervisor.Shutdown,
 		"restart":  supervisor.Restarting,
 	} {
-		d := newDaemon(t, mixed, nil)
-		d.want(true, "supervisor."+method)
+		d := apitest.NewDaemon(t, mixed, nil)
+		d.Want(true, "supervisor."+method)
 		select {
-		case <-d.sup.Ending():
+		case <-d.Sup.Ending():
 		default:
 			t.Errorf("%s: nobody is told", method)
 		}
-		if d.sup.State() != state {
-			t.Errorf("%s: state is %s", method, d.sup.State())
+		if d.Sup.State() != state {
+			t.Errorf("%s: state is %s", method, d.Sup.State())
 		}
-		for _, name := range d.table.Names() {
-			m, _ := d.table.Lookup(name)
+		for _, name := range d.Table.Names() {
+			m, _ := d.Table.Lookup(name)
 			if strings.HasPrefix(name, "supervisor.") || name == "ops.updateGroup" {
-				d.wantFault(rpc.ShutdownState, "SHUTDOWN_STATE", name, arguments(m)...)
+				d.WantFault(rpc.ShutdownState, "SHUTDOWN_STATE", name, arguments(m)...)
 			}
 		}
-		if _, err := d.call("system.listMethods"); err != nil {
+		if _, err := d.Call("system.listMethods"); err != nil {
 			t.Errorf("system.listMethods: %v", err)
 		}
 	}
 }
 
-// members returns the names of the members of a struct, in their order.
-func members(t *testing.T, v any) []string {
-	t.Helper()
-	m, ok := v.(rpc.Map)
-	if !ok {
-		t.Fatalf("%#v is no struct", v)
-	}
-	var names []string
-	for _, member := range m {
-		names = append(names, member.Name)
-	}
-	return names
-}
-
-func get(t *testing.T, v any, name string) any {
-	t.Helper()
-	value, ok := v.(rpc.Map).Get(name)
-	if !ok {
-		t.Fatalf("no member %s in %#v", name, v)
-	}
-	return value
-}
-
 func TestProcessInfo(t *testing.T) {
 	d := mixedDaemon(t)
-	info, err := d.call("supervisor.getProcessInfo", "cat")
+	info, err := d.Call("supervisor.getProcessInfo", "cat")
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := "name group start stop now state statename spawnerr exitstatus logfile stdout_logfile stderr_logfile pid description"
-	if got := strings.Join(members(t, info), " "); got != want {
+	if got := strings.Join(apitest.MemberNames(t, info), " "); got != want {
 		t.Errorf("members:\n got %s\nwant %s", got, want)
 	}
-	running := d.sup.Wait("cat", process.Running)
-	now := get(t, info, "now").(int)
+	running := d.Sup.Wait("cat", process.Running)
+	now := apitest.Member(t, info, "now").(int)
 	if age := time.Since(time.Unix(int64(now), 0)); age < 0 || age > 5*time.Second {
 		t.Errorf("now is %v ago", age)
 	}
-	log := get(t, info, "logfile").(string)
-	if !regexp.MustCompile(`^` + d.sup.Path("logs/cat-stdout---tester-") + `\d+\.log$`).MatchString(log) {
+	log := apitest.Member(t, info, "logfile").(string)
+	if !regexp.MustCompile(`^` + d.Sup.Path("logs/cat-stdout---tester-") + `\d+\.log$`).MatchString(log) {
 		t.Errorf("logfile is %s", log)
 	}
-	description := get(t, info, "description").(string)
+	description := apitest.Member(t, info, "description").(string)
 	if !regexp.MustCompile(fmt.Sprintf(`^pid %d, uptime 0:00:\d\d$`, running.PID)).MatchString(description) {
 		t.Errorf("description is %q", description)
 	}
-	if start := get(t, info, "start"); start != int(running.Start.Unix()) {
+	if start := apitest.Member(t, info, "start"); start != int(running.Start.Unix()) {
 		t.Errorf("start is %v, not %v", start, running.Start)
 	}
 	for name, want := range map[string]any{
@@ -166,11 +145,11 @@ func TestProcessInfo(t *testing.T) {
 		"stdout_logfile": log,
 		"pid":            running.PID,
 	} {
-		if got := get(t, info, name); got != want {
+		if got := apitest.Member(t, info, name); got != want {
 			t.Errorf("%s is %#v, want %#v", name, got, want)
 		}
 	}
-	stopped, _ := d.call("supervisor.getProcessInfo", "manual:manual")
+	stopped, _ := d.Call("supervisor.getProcessInfo", "manual:manual")
 	for name, want := range map[string]any{
 		"start":          0,
 		"stop":           0,
@@ -182,16 +161,16 @@ func TestProcessInfo(t *testing.T) {
 		"pid":            0,
 		"description":    "Not started",
 	} {
-		if got := get(t, stopped, name); got != want {
+		if got := apitest.Member(t, stopped, name); got != want {
 			t.Errorf("manual: %s is %#v, want %#v", name, got, want)
 		}
 	}
 }
 
 func TestProcessInfoAfterAnExit(t *testing.T) {
-	d := newDaemon(t, "[program:p]\ncommand=PLAY exit 3\nstartsecs=0\nautorestart=false\n", nil)
-	exited := d.sup.Wait("p", process.Exited)
-	info, _ := d.call("supervisor.getProcessInfo", "p")
+	d := apitest.NewDaemon(t, "[program:p]\ncommand=PLAY exit 3\nstartsecs=0\nautorestart=false\n", nil)
+	exited := d.Sup.Wait("p", process.Exited)
+	info, _ := d.Call("supervisor.getProcessInfo", "p")
 	for name, want := range map[string]any{
 		"statename":   "EXITED",
 		"exitstatus":  3,
@@ -199,20 +178,20 @@ func TestProcessInfoAfterAnExit(t *testing.T) {
 		"stop":        int(exited.Stop.Unix()),
 		"description": exited.Stop.Local().Format("Jan 02 03:04 PM"),
 	} {
-		if got := get(t, info, name); got != want {
+		if got := apitest.Member(t, info, name); got != want {
 			t.Errorf("%s is %#v, want %#v", name, got, want)
 		}
 	}
 }
 
 func TestAllProcessInfoIsSorted(t *testing.T) {
-	d := newDaemon(t, "[group:z]\nprograms=b,a\n[program:a]\ncommand=PLAY idle\nautostart=false\npriority=9\n"+
+	d := apitest.NewDaemon(t, "[group:z]\nprograms=b,a\n[program:a]\ncommand=PLAY idle\nautostart=false\npriority=9\n"+
 
 		"[program:b]\ncommand=PLAY idle\nautostart=false\npriority=1\n[program:c]\ncommand=PLAY idle\nautostart=false\n", nil)
-	all, _ := d.call("supervisor.getAllProcessInfo")
+	all, _ := d.Call("supervisor.getAllProcessInfo")
 	var names []string
 	for _, info := range all.([]any) {
-		names = append(names, fmt.Sprint(get(t, info, "group"), ":", get(t, info, "name")))
+		names = append(names, fmt.Sprint(apitest.Member(t, info, "group"), ":", apitest.Member(t, info, "name")))
 	}
 	if got := strings.Join(names, " "); got != "c:c z:a z:b" {
 		t.Errorf("got %s", got)
@@ -221,19 +200,19 @@ func TestAllProcessInfoIsSorted(t *testing.T) {
 
 // Calls within the same second share a cached result, but each process change is visible immediately.
 func TestAllProcessInfoFollowsChanges(t *testing.T) {
-	d := newDaemon(t, "[program:a]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n", nil)
+	d := apitest.NewDaemon(t, "[program:a]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n", nil)
 	for _, step := range []struct{ method, want string }{
 		{"startProcess", "[RUNNING]"},
 		{"stopProcess", "[STOPPED]"},
 		{"removeProcessGroup", "[]"},
 		{"addProcessGroup", "[STOPPED]"},
 	} {
-		d.call("supervisor.getAllProcessInfo")
-		d.want(true, "supervisor."+step.method, "a")
-		all, _ := d.call("supervisor.getAllProcessInfo")
+		d.Call("supervisor.getAllProcessInfo")
+		d.Want(true, "supervisor."+step.method, "a")
+		all, _ := d.Call("supervisor.getAllProcessInfo")
 		var states []any
 		for _, info := range all.([]any) {
-			states = append(states, get(t, info, "statename"))
+			states = append(states, apitest.Member(t, info, "statename"))
 		}
 		if got := fmt.Sprint(states); got != step.want {
 			t.Errorf("after %s: %s, want %s", step.method, got, step.want)
@@ -242,7 +221,7 @@ func TestAllProcessInfoFollowsChanges(t *testing.T) {
 }
 
 func TestConfigInfo(t *testing.T) {
-	d := newDaemon(t, `
+	d := apitest.NewDaemon(t, `
 [program:plain]
 command=/bin/cat x y
 autostart=false
@@ -273,7 +252,7 @@ serverurl=http://host:1
 programs=own
 priority=8
 `, nil)
-	defaults := ConfigInfo{
+	defaults := api.ConfigInfo{
 		Autorestart:          "unexpected",
 		Directory:            "none",
 		UID:                  "none",
@@ -296,7 +275,7 @@ priority=8
 		StderrLogFileBytes:   50 << 20,
 		ServerURL:            "none",
 	}
-	own := ConfigInfo{
+	own := api.ConfigInfo{
 		Autorestart:          true,
 		Directory:            "/tmp",
 		UID:                  0,
@@ -313,7 +292,7 @@ priority=8
 		StartSecs:            6,
 		StdoutCaptureBytes:   3 << 10,
 		StdoutEventsEnabled:  true,
-		StdoutLogFile:        d.sup.Path("own.log"),
+		StdoutLogFile:        d.Sup.Path("own.log"),
 		StdoutLogFileBackups: 2,
 		StdoutLogFileBytes:   1 << 10,
 		StdoutSyslog:         true,
@@ -324,20 +303,20 @@ priority=8
 		StderrLogFileBytes:   50 << 20,
 		ServerURL:            "http://host:1",
 	}
-	var got []ConfigInfo
-	if err := d.client.Call(t.Context(), "supervisor.getAllConfigInfo", &got); err != nil {
+	var got []api.ConfigInfo
+	if err := d.Client.Call(t.Context(), "supervisor.getAllConfigInfo", &got); err != nil {
 		t.Fatal(err)
 	}
-	if want := []ConfigInfo{own, defaults}; !reflect.DeepEqual(got, want) {
+	if want := []api.ConfigInfo{own, defaults}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
-	all, _ := d.call("supervisor.getAllConfigInfo")
+	all, _ := d.Call("supervisor.getAllConfigInfo")
 	want := "autostart autorestart directory uid command exitcodes group group_prio inuse killasgroup name process_prio redirect_stderr " +
 		"startretries startsecs stdout_capture_maxbytes stdout_events_enabled stdout_logfile stdout_logfile_backups " +
 
 		"stdout_logfile_maxbytes stdout_syslog stopsignal stopwaitsecs stderr_capture_maxbytes stderr_events_enabled stderr_logfile " +
 		"stderr_logfile_backups stderr_logfile_maxbytes stderr_syslog serverurl"
-	if names := strings.Join(members(t, all.([]any)[0]), " "); names != want {
+	if names := strings.Join(apitest.MemberNames(t, all.([]any)[0]), " "); names != want {
 		t.Errorf("members:\n got %s\nwant %s", names, want)
 	}
 }
@@ -345,12 +324,12 @@ priority=8
 // getAllConfigInfo includes groups that have not been added yet, and shows AUTO logs both before and after
 // their file exists.
 func TestConfigInfoOfNewGroups(t *testing.T) {
-	d := newDaemon(t, "[program:b]\ncommand=/bin/cat\nautostart=false\nautorestart=false\n", nil)
-	d.sup.Configure("[program:b]\ncommand=/bin/cat\nautostart=false\nautorestart=false\n[program:a]\ncommand=/bin/cat\nserverurl=AUTO\n")
-	d.want([]any{[]any{[]any{"a"}, []any{}, []any{}}}, "supervisor.reloadConfig")
-	all, _ := d.call("supervisor.getAllConfigInfo")
+	d := apitest.NewDaemon(t, "[program:b]\ncommand=/bin/cat\nautostart=false\nautorestart=false\n", nil)
+	d.Sup.Configure("[program:b]\ncommand=/bin/cat\nautostart=false\nautorestart=false\n[program:a]\ncommand=/bin/cat\nserverurl=AUTO\n")
+	d.Want([]any{[]any{[]any{"a"}, []any{}, []any{}}}, "supervisor.reloadConfig")
+	all, _ := d.Call("supervisor.getAllConfigInfo")
 	a, b := all.([]any)[0], all.([]any)[1]
-	info, _ := d.call("supervisor.getProcessInfo", "b")
+	info, _ := d.Call("supervisor.getProcessInfo", "b")
 	for _, c := range []struct {
 		of   any
 		name string
@@ -363,46 +342,46 @@ func TestConfigInfoOfNewGroups(t *testing.T) {
 		{a, "serverurl", "none"},
 		{b, "name", "b"},
 		{b, "inuse", true},
-		{b, "stdout_logfile", get(t, info, "logfile")},
+		{b, "stdout_logfile", apitest.Member(t, info, "logfile")},
 		{b, "autorestart", false},
 	} {
-		if got := get(t, c.of, c.name); got != c.want {
+		if got := apitest.Member(t, c.of, c.name); got != c.want {
 			t.Errorf("%s is %#v, want %#v", c.name, got, c.want)
 		}
 	}
 }
 
 func TestGroups(t *testing.T) {
-	d := newDaemon(t,
+	d := apitest.NewDaemon(t,
 		"[program:old]\ncommand=PLAY idle\nstartsecs=0\n[program:same]\ncommand=PLAY idle\nautostart=false\n", nil)
-	d.want([]any{[]any{[]any{}, []any{}, []any{}}}, "supervisor.reloadConfig")
-	d.sup.Configure("[program:new]\ncommand=PLAY idle\nstartsecs=0\n[program:same]\ncommand=PLAY idle\nautostart=false\npriority=3\n")
-	d.want([]any{[]any{[]any{"new"}, []any{"same"}, []any{"old"}}}, "supervisor.reloadConfig")
+	d.Want([]any{[]any{[]any{}, []any{}, []any{}}}, "supervisor.reloadConfig")
+	d.Sup.Configure("[program:new]\ncommand=PLAY idle\nstartsecs=0\n[program:same]\ncommand=PLAY idle\nautostart=false\npriority=3\n")
+	d.Want([]any{[]any{[]any{"new"}, []any{"same"}, []any{"old"}}}, "supervisor.reloadConfig")
 
-	d.wantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor.addProcessGroup", "nothing")
-	d.wantFault(rpc.AlreadyAdded, "ALREADY_ADDED: same", "supervisor.addProcessGroup", "same")
-	d.want(true, "supervisor.addProcessGroup", "new")
-	d.sup.Wait("new", process.Running)
+	d.WantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor.addProcessGroup", "nothing")
+	d.WantFault(rpc.AlreadyAdded, "ALREADY_ADDED: same", "supervisor.addProcessGroup", "same")
+	d.Want(true, "supervisor.addProcessGroup", "new")
+	d.Sup.Wait("new", process.Running)
 
-	d.sup.Wait("old", process.Running)
-	d.wantFault(rpc.StillRunning, "STILL_RUNNING: old", "supervisor.removeProcessGroup", "old")
-	d.wantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor.removeProcessGroup", "nothing")
-	d.want(true, "supervisor.stopProcess", "old")
-	d.want(true, "supervisor.removeProcessGroup", "old")
-	d.wantFault(rpc.BadName, "BAD_NAME: old", "supervisor.getProcessInfo", "old")
+	d.Sup.Wait("old", process.Running)
+	d.WantFault(rpc.StillRunning, "STILL_RUNNING: old", "supervisor.removeProcessGroup", "old")
+	d.WantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor.removeProcessGroup", "nothing")
+	d.Want(true, "supervisor.stopProcess", "old")
+	d.Want(true, "supervisor.removeProcessGroup", "old")
+	d.WantFault(rpc.BadName, "BAD_NAME: old", "supervisor.getProcessInfo", "old")
 
-	d.sup.Write("supervisord.conf", "[supervisord]\n[program:p]\n[program:same]\ncommand=PLAY idle\n")
-	d.want([]any{[]any{[]any{}, []any{"same"}, []any{}}}, "supervisor.reloadGroup", "same")
-	d.wantFault(rpc.CantReread,
+	d.Sup.Write("supervisord.conf", "[supervisord]\n[program:p]\n[program:same]\ncommand=PLAY idle\n")
+	d.Want([]any{[]any{[]any{}, []any{"same"}, []any{}}}, "supervisor.reloadGroup", "same")
+	d.WantFault(rpc.CantReread,
 		"CANT_REREAD: program section program:p does not specify a command in section 'program:p' (file: '"+
-			d.sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadGroup", "p")
-	d.wantFault(rpc.CantReread,
+			d.Sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadGroup", "p")
+	d.WantFault(rpc.CantReread,
 		"CANT_REREAD: program section program:p does not specify a command in section 'program:p' (file: '"+
-			d.sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadConfig")
-	if err := os.Remove(d.sup.Path("supervisord.conf")); err != nil {
+			d.Sup.Path("supervisord.conf")+"') (line 2: add command=)", "supervisor.reloadConfig")
+	if err := os.Remove(d.Sup.Path("supervisord.conf")); err != nil {
 		t.Fatal(err)
 	}
-	d.wantFault(rpc.CantReread, "CANT_REREAD: could not find config file "+d.sup.Path("supervisord.conf"),
+	d.WantFault(rpc.CantReread, "CANT_REREAD: could not find config file "+d.Sup.Path("supervisord.conf"),
 		"supervisor.reloadConfig")
 }
 
@@ -411,19 +390,19 @@ func TestNames(t *testing.T) {
 	for _, method := range []string{"getProcessInfo", "clearProcessLogs", "clearProcessLog"} {
 		for _, name := range []string{"nothing", "pair", "pair:", "pair:*", "pair_00", "pair:nothing", "nothing:*", "",
 			":", "*", "ä<&>"} {
-			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor."+method, name)
+			d.WantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor."+method, name)
 		}
 	}
 	for _, method := range []string{"startProcess", "stopProcess"} {
 		for _, name := range []string{"nothing", "pair", "pair_00", "pair:nothing", "nothing:*", "nothing:", "", ":",
 			"*"} {
-			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor."+method, name)
-			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor.signalProcess", name, "FOO")
-			d.wantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor.sendProcessStdin", name, "x")
+			d.WantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor."+method, name)
+			d.WantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor.signalProcess", name, "FOO")
+			d.WantFault(rpc.BadName, "BAD_NAME: "+name, "supervisor.sendProcessStdin", name, "x")
 		}
 	}
 	for _, method := range []string{"startProcessGroup", "stopProcessGroup"} {
-		d.wantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor."+method, "nothing")
+		d.WantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor."+method, "nothing")
 	}
-	d.wantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor.signalProcessGroup", "nothing", "FOO")
+	d.WantFault(rpc.BadName, "BAD_NAME: nothing", "supervisor.signalProcessGroup", "nothing", "FOO")
 }

@@ -1,11 +1,12 @@
-package api
+package api_test
 
 import (
 	"flag"
-	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/api/reference"
 	"github.com/supvisors/supvisors/internal/testutil/doctest"
 	"github.com/supvisors/supvisors/rpc"
@@ -15,7 +16,7 @@ var updateReference = flag.Bool("update", false, "regenerate the API reference")
 
 func newCompleteTable(t *testing.T) *rpc.Table {
 	t.Helper()
-	table, err := rpc.NewTable(allMethods()...)
+	table, err := rpc.NewTable(api.AllMethods()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +58,7 @@ func TestReferencePage(t *testing.T) {
 }
 
 func TestMethodHelpHasReference(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(*fakeCluster) {})
+	d, _ := apitest.NewClusterDaemon(t, func(*apitest.Cluster) {})
 	for method, parts := range map[string][]string{
 		"supervisor.startProcess": {
 			"\nRole: operate\nREST: POST /supervisor/startProcess/{name}{?wait}\n",
@@ -71,7 +72,7 @@ func TestMethodHelpHasReference(t *testing.T) {
 		"supvisors.get_network_info":       {"addresses (struct of Address): ", "netmask (string): ", "(may be absent)"},
 		"supvisors.conciliate":             {"Role: operate, on every node\n", "one of SENICIDE, "},
 	} {
-		help, err := d.call("system.methodHelp", method)
+		help, err := d.Call("system.methodHelp", method)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,14 +81,5 @@ func TestMethodHelpHasReference(t *testing.T) {
 				t.Errorf("the help of %s lacks %q:\n%s", method, part, help)
 			}
 		}
-	}
-}
-
-// checkFaultIsDocumented fails the test if the reference of a method lacks a fault that the method has returned.
-func (d *daemon) checkFaultIsDocumented(method string, fault *rpc.Fault) {
-	d.t.Helper()
-	m, exists := d.table.Lookup(method)
-	if exists && !strings.Contains(reference.Help(m), fmt.Sprintf("\n@fault %d ", fault.Code)) {
-		d.t.Errorf("%s returned %v, which internal/api/reference/faults.txt does not list for it", method, fault)
 	}
 }

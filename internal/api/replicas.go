@@ -76,7 +76,7 @@ func ReplicaTarget(m *rpc.Method, args rpc.Args) string {
 
 // findReplicas is like cluster.View.FindReplicas, and also works on a standalone daemon.
 func (o *operations) findReplicas(name process.Namespec) (*cluster.ProgramView, []cluster.ReplicaView) {
-	return replicaView(o.scheduler).FindReplicas(name)
+	return o.scheduler.View().FindReplicas(name)
 }
 
 // replicasNamed yields the replicas that the name of a replica, a program or a whole group selects, with their programs.

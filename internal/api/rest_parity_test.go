@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
@@ -79,9 +80,9 @@ func timeless(v any) any {
 // route. The value must match the OpenAPI document.
 func TestRowsThroughBothDoors(t *testing.T) {
 	slowtest.SkipIfShort(t)
-	methods, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	for _, name := range methods.table.Names() {
-		m, _ := methods.table.Lookup(name)
+	methods, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	for _, name := range compatibleNames(methods.Table) {
+		m, _ := methods.Table.Lookup(name)
 		if strings.HasSuffix(name, ".shutdown") || strings.HasSuffix(name, ".restart") || name == "system.multicall" ||
 			strings.Contains(name, "PID") {
 			continue
@@ -90,10 +91,10 @@ func TestRowsThroughBothDoors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			// Each API gets its own daemon, because the effects of one call would change the result of the
 			// next.
-			xml, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
+			xml, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
 			var want any
 			code, text := 0, ""
-			value, err := xml.call(name, args...)
+			value, err := xml.Call(name, args...)
 			var fault *rpc.Fault
 			if errors.As(err, &fault) {
 				code, text = fault.Code, fault.Text
@@ -143,8 +144,8 @@ func TestRowsThroughBothDoors(t *testing.T) {
 // check sends a REST request to a new daemon and compares the response with the XML-RPC result.
 func check(t *testing.T, verb, path, body string, want any, code int, text string, m *rpc.Method) {
 	t.Helper()
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	g, err := rest.New(rest.Config{Table: d.table, Version: "1"})
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	g, err := rest.New(rest.Config{Table: d.Table, Version: "1"})
 	if err != nil {
 		t.Fatal(err)
 	}

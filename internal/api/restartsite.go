@@ -25,7 +25,7 @@ type restartSiteCheck struct {
 
 // beginSiteCheck requests the front pages that a restart concerns, before the restart changes anything.
 func (o *operations) beginSiteCheck(ctx context.Context, v *cluster.View, r cluster.ControlReplicas) restartSiteCheck {
-	if r.Verb != cluster.VerbRestart || r.IsForced || o.rollouts == nil {
+	if r.Verb != cluster.VerbRestart || r.IsForced {
 		return restartSiteCheck{}
 	}
 	c := restartSiteCheck{rollouts: o.rollouts}

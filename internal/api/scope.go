@@ -150,7 +150,7 @@ func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	if client.MayAccess(ns.String()) {
 		return true
 	}
-	if view := replicaView(o.scheduler); view.NamesApp(name) {
+	if view := o.scheduler.View(); view.NamesApp(name) {
 		return len(memberNames(view, client, name)) > 0
 	}
 	if view := o.view(); namesApplication(view, name) {

@@ -1,10 +1,12 @@
-package api
+package api_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
@@ -13,21 +15,21 @@ import (
 // TestPrograms calls each method as a user who may access no process. Each call must be rejected or reveal no
 // process.
 func TestPrograms(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	all, err := d.table.Call(t.Context(), "supvisors.get_all_process_info", nil)
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	all, err := d.Table.Call(t.Context(), "supvisors.get_all_process_info", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var names []string
-	for _, p := range all.([]ClusterProcessInfo) {
+	for _, p := range all.([]api.ClusterProcessInfo) {
 		names = append(names, p.Application, p.Name)
 	}
 	if len(names) < 6 {
 		t.Fatalf("there are only %v", names)
 	}
 	ctx := caller.With(t.Context(), caller.Caller{User: "sam", Role: "operate", Programs: "nothing:*"})
-	for _, method := range d.table.Names() {
-		m, _ := d.table.Lookup(method)
+	for _, method := range d.Table.Names() {
+		m, _ := d.Table.Lookup(method)
 		if m.Access == rpc.Admin || strings.HasPrefix(method, "system.") {
 			continue
 		}
@@ -43,7 +45,7 @@ func TestPrograms(t *testing.T) {
 					args[i] = "."
 				}
 			}
-			value, err := d.table.Call(ctx, method, args)
+			value, err := d.Table.Call(ctx, method, args)
 			if slices.Contains(args, any(names[0])) && rpc.AsFault(err).Code != rpc.Forbidden {
 				t.Errorf("%s%v: %v, %v", method, args, value, err)
 			}
@@ -64,7 +66,7 @@ func TestPrograms(t *testing.T) {
 
 // TestSomeOfAGroup checks that a method for a group affects only the processes that the caller may access.
 func TestSomeOfAGroup(t *testing.T) {
-	d := newDaemon(t,
+	d := apitest.NewDaemon(t,
 		"[program:web]\ncommand=PLAY idle\nstartsecs=0\n[program:db]\ncommand=PLAY idle\nstartsecs=0\n[group:shop]\nprograms=web,db\n", nil)
 	ctx := caller.With(t.Context(), caller.Caller{User: "sam", Programs: "shop:web"})
 	for _, tt := range []struct {
@@ -83,7 +85,7 @@ func TestSomeOfAGroup(t *testing.T) {
 		{"supervisor.sendRemoteCommEvent", []any{"a", "b"}, "FORBIDDEN"},
 		{"supervisor.readLog", []any{0, 0}, "FORBIDDEN"},
 	} {
-		value, err := d.table.Call(ctx, tt.method, tt.args)
+		value, err := d.Table.Call(ctx, tt.method, tt.args)
 		got := ""
 		if err != nil {
 			got = rpc.AsFault(err).Text

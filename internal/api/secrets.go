@@ -131,9 +131,6 @@ func readSecrets(processes []supervisor.Process) (secrets []secret.String) {
 
 // readAppSecrets returns the current secrets of all apps, and the earlier values that running processes still have.
 func (o *operations) readAppSecrets(processes []supervisor.Process) (secrets []secret.String) {
-	if o.scheduler == nil {
-		return nil
-	}
 	names := map[string][]string{}
 	for _, r := range o.scheduler.View().Settings.All() {
 		if r.Kind == settings.Secret && r.Application != settings.Certificates { // No program ever sees those.

@@ -28,7 +28,7 @@ func (o *operations) knownNames() []string {
 	for _, p := range o.sup.Processes() {
 		names = append(names, p.Spec.Group, p.Spec.Program, p.Spec.Name)
 	}
-	view := replicaView(o.scheduler)
+	view := o.scheduler.View()
 	for _, node := range view.Instances {
 		names = append(names, node.Nick, node.Identifier)
 	}

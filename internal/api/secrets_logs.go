@@ -11,9 +11,6 @@ import (
 // withholdUndeployed removes from logs what apps have written before their last undeploy. The undeploy has deleted the
 // secrets, so they can no longer be masked. The result has a notice if q selects a log that is withheld whole.
 func (o *operations) withholdUndeployed(logs *output.Logs, q output.Query) (notices []output.Line) {
-	if o.scheduler == nil {
-		return nil
-	}
 	stored := o.scheduler.View().Settings
 	var kept []output.Source
 	for _, source := range logs.Sources {
@@ -39,11 +36,9 @@ func (o *operations) withholdUndeployed(logs *output.Logs, q output.Query) (noti
 // clock is too early, because the old programs still write while they stop.
 func (o *operations) redeployTime(reset settings.Record) time.Time {
 	clock := reset.Clock
-	if o.rollouts != nil {
-		for _, v := range o.rollouts.LocalVersions() {
-			if v.Subject.Kind() == rollout.App && v.Subject.Name() == reset.Application {
-				clock = max(clock, time.Unix(v.OldestSince, 0).UnixMicro())
-			}
+	for _, v := range o.rollouts.LocalVersions() {
+		if v.Subject.Kind() == rollout.App && v.Subject.Name() == reset.Application {
+			clock = max(clock, time.Unix(v.OldestSince, 0).UnixMicro())
 		}
 	}
 	return time.UnixMicro(clock)

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api/apitest"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -82,7 +84,7 @@ func arguments(m *rpc.Method) []any {
 }
 
 func TestNamesAndSignatures(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(*fakeCluster) {})
+	d, _ := apitest.NewClusterDaemon(t, func(*apitest.Cluster) {})
 	want := map[string]bool{
 		"system.listMethods":     true,
 		"system.methodHelp":      true,
@@ -97,7 +99,7 @@ func TestNamesAndSignatures(t *testing.T) {
 	}
 	for name, signature := range signatures {
 		want["supervisor."+name] = true
-		m, ok := d.table.Lookup("supervisor." + name)
+		m, ok := d.Table.Lookup("supervisor." + name)
 		if !ok {
 			t.Errorf("there is no supervisor.%s", name)
 		} else if got := strings.Join(m.Signature(), " "); got != signature {
@@ -107,7 +109,7 @@ func TestNamesAndSignatures(t *testing.T) {
 	for _, name := range strings.Fields(clusterNames) {
 		want["supvisors."+name] = true
 	}
-	for _, name := range d.table.Names() {
+	for _, name := range compatibleNames(d.Table) {
 		if !want[name] {
 			t.Errorf("%s is not expected", name)
 		}
@@ -116,8 +118,8 @@ func TestNamesAndSignatures(t *testing.T) {
 	for name := range want {
 		t.Errorf("there is no %s", name)
 	}
-	plain := newDaemon(t, "", nil)
-	for _, name := range plain.table.Names() {
+	plain := apitest.NewDaemon(t, "", nil)
+	for _, name := range plain.Table.Names() {
 		if strings.HasPrefix(name, "supvisors.") {
 			t.Errorf("a plain daemon has %s", name)
 		}
@@ -126,9 +128,9 @@ func TestNamesAndSignatures(t *testing.T) {
 
 // Each method must document itself, its parameters and its result, for help texts and schemas.
 func TestRowsAreDescribed(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(*fakeCluster) {})
-	for _, name := range d.table.Names() {
-		m, _ := d.table.Lookup(name)
+	d, _ := apitest.NewClusterDaemon(t, func(*apitest.Cluster) {})
+	for _, name := range compatibleNames(d.Table) {
+		m, _ := d.Table.Lookup(name)
 		if !strings.HasSuffix(m.Doc, ".") {
 			t.Errorf("%s: doc %q", name, m.Doc)
 		}
@@ -226,13 +228,13 @@ var rowFaults = map[string]string{
 // Every method must respond through XML-RPC with a value of its declared type or with the expected fault.
 // Methods that end the daemon or the cluster are skipped.
 func TestEveryRowAnswers(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
-	for _, name := range d.table.Names() {
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
+	for _, name := range compatibleNames(d.Table) {
 		if strings.HasSuffix(name, ".shutdown") || strings.HasSuffix(name, ".restart") {
 			continue
 		}
-		m, _ := d.table.Lookup(name)
-		value, err := d.call(name, arguments(m)...)
+		m, _ := d.Table.Lookup(name)
+		value, err := d.Call(name, arguments(m)...)
 		text := ""
 		var fault *rpc.Fault
 		if errors.As(err, &fault) {
@@ -250,14 +252,14 @@ func TestEveryRowAnswers(t *testing.T) {
 		if err := rpc.Assign(reflect.New(reflect.TypeOf(m.Result.Type)).Interface(), value); err != nil {
 			t.Errorf("%s promises %T: %v", name, m.Result.Type, err)
 		}
-		if _, err := d.call(name, slices.Repeat([]any{1}, 9)...); err == nil {
+		if _, err := d.Call(name, slices.Repeat([]any{1}, 9)...); err == nil {
 			t.Errorf("%s takes nine parameters", name)
 		}
 	}
 }
 
 func TestParameterFaults(t *testing.T) {
-	d, _ := newClusterDaemon(t, func(f *fakeCluster) { f.operate() })
+	d, _ := apitest.NewClusterDaemon(t, func(f *apitest.Cluster) { f.Operate() })
 	for _, c := range []struct {
 		method string
 		args   []any
@@ -275,7 +277,18 @@ func TestParameterFaults(t *testing.T) {
 		{"supvisors.enable_host_statistics", []any{"perhaps"},
 			"INCORRECT_PARAMETERS: enable_host is not of type boolean"},
 	} {
-		d.wantFault(rpc.IncorrectParameters, c.text, c.method, c.args...)
+		d.WantFault(rpc.IncorrectParameters, c.text, c.method, c.args...)
 	}
-	d.wantFault(rpc.UnknownMethod, "UNKNOWN_METHOD", "supervisor._update", "x")
+	d.WantFault(rpc.UnknownMethod, "UNKNOWN_METHOD", "supervisor._update", "x")
+}
+
+// compatibleNames returns the methods of Supervisor and Supvisors, and the few ops.* methods that need only the process
+// manager and the cluster. The other ops.* methods need parts that the daemons of these tests lack.
+func compatibleNames(table *rpc.Table) []string {
+	kept := []string{
+		"ops.run_sequence", "ops.getSequenceResult", "ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup",
+	}
+	return slices.DeleteFunc(slices.Clone(table.Names()), func(name string) bool {
+		return strings.HasPrefix(name, ops.Prefix) && !slices.Contains(kept, name)
+	})
 }

@@ -26,7 +26,7 @@ func (o *operations) knownProcesses() knownProcesses {
 			known[p.Namespec] = p.IsReplica
 		}
 	}
-	for _, p := range replicaView(o.scheduler).Programs {
+	for _, p := range o.scheduler.View().Programs {
 		// A program that is scaled to zero still counts.
 		known[process.Namespec{Group: p.Name.Group, Process: p.Options.ReplicaName(p.Name.Process, 0)}] = true
 		for _, r := range p.Replicas {

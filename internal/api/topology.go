@@ -30,7 +30,7 @@ type topology interface {
 }
 
 func newTopology(deps Deps) topology {
-	if deps.Cluster == nil {
+	if !deps.IsClustered {
 		return standalone{history: deps.History}
 	}
 	return clustered{node: deps.Cluster}

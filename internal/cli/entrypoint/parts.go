@@ -113,13 +113,14 @@ type nodeParts struct {
 	manager   *processes.Part
 	scheduler clusternode.Scheduler
 	dataMarks *appdata.Marks
-	// service holds the contributions of these parts to the RPC methods.
-	service api.Deps
+	members   api.Members
 
 	// cluster, clusterNode and leases are nil for a standalone daemon.
 	cluster     *clusternode.Cluster
 	clusterNode *clustering.NodePart
 	leases      child.Leases
+	// clusterParts is the zero value for a standalone daemon.
+	clusterParts methodtable.ClusterParts
 	// enrollment is nil if the node has no certificate.
 	enrollment *enroll.Manager
 }
@@ -145,7 +146,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 	if err := w.opener.Open(identity); err != nil {
 		return nil, err
 	}
-	node.service.Members = identity.Members()
+	node.members = identity.Members()
 	node.enrollment = identity.Certificates()
 
 	// The ports open before any part touches files that another daemon with the same configuration may be using.
@@ -174,7 +175,6 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 			return nil, err
 		}
 		node.leases = leasesPart
-		node.service.Owners = leasesPart
 	}
 
 	node.dataMarks = appdata.LoadMarks(w.env, store.folder, node.name)
@@ -221,9 +221,11 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		return nil, err
 	}
 	node.scheduler = node.cluster.Node
-	node.service.Membership = node.clusterNode.Place()
-	node.service.CheckRestarts = node.clusterNode.CheckRestarts
-	node.service.AuthorizeOnPeer = node.cluster.Authorize
+	node.clusterParts = methodtable.ClusterParts{
+		Owners:        leasesPart,
+		Membership:    node.clusterNode.Place(),
+		CheckRestarts: node.clusterNode.CheckRestarts,
+	}
 	return node, nil
 }
 
@@ -341,18 +343,6 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	}
 	problemList.Connect(notifier.Probe)
 
-	service := node.service
-	service.Problems = problemList
-	service.Examine = problemList.Examine
-	service.Binary = w.env.DescribeBinary
-	service.Upgrade = w.env.Upgrade
-	service.AppData = data
-	service.Rollouts = rollouts
-	service.CatchUp = rollouts.DescribeCatchUp
-	service.Receivers = notifier
-	service.Certificates = ingressPart.Certificates()
-	service.AppliedIngress = ingressPart.AppliedOptions
-	service.Traffic = ingressPart.Traffic()
 	methods := methodtable.NewPart(methodtable.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
@@ -369,7 +359,19 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Loader:     node.loader,
 		Supervisor: node.manager.Supervisor(),
 		Disabled:   node.manager.Disabled(),
-		Service:    service,
+		Members:    node.members,
+		Problems:   problemList,
+		Examine:    problemList.Examine,
+		Receivers:  notifier,
+
+		Rollouts:       rollouts,
+		CatchUp:        rollouts.DescribeCatchUp,
+		AppData:        data,
+		Certificates:   ingressPart.Certificates(),
+		Traffic:        ingressPart.Traffic(),
+		AppliedIngress: ingressPart.AppliedOptions,
+
+		ClusterParts: node.clusterParts,
 	})
 	if err := w.opener.Open(methods); err != nil {
 		return err
@@ -458,7 +460,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		return nil
 	}
 	// The membership opens last, because only its Run method can stop what its Open method starts.
-	return w.opener.Open(clustering.NewMembership(node.clusterNode, methods.Service()))
+	return w.opener.Open(clustering.NewMembership(node.clusterNode))
 }
 
 // openClientAPIs opens the event interface, the REST API, the web pages, the device API and the agent API.
@@ -505,7 +507,7 @@ func (w wiring) openClientAPIs(
 		Cluster:     node.cluster,
 		Scheduler:   node.scheduler,
 		Supervisor:  node.manager.Supervisor(),
-		ProblemList: methods.Service().Problems,
+		ProblemList: problemList,
 		Rollouts:    rollouts,
 		Versions:    rollouts,
 		Theme:       dashboard.Theme{Name: name, Icon: icon, Styles: styles},

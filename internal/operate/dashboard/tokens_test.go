@@ -6,20 +6,13 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/access/auth"
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/lib/caller"
-	record "github.com/supvisors/supvisors/internal/state/history"
 )
 
 // TestTokens creates, lists and revokes tokens as each kind of user. Only admins may, and anonymous clients if
 // no login is required.
 func TestTokens(t *testing.T) {
 	d := newAlone(t, "")
-	var err error
-	if d.table, err = api.Table(api.Deps{Supervisor: d.sup.Supervisor, Log: d.sup.Log, History: &record.Log{}, // the token methods require a history
-		Tokens: auth.NewTokens(nil, func([]auth.Token) error { return nil })}); err != nil {
-		t.Fatal(err)
-	}
 	const create, list, revoke = "POST token_create", "GET token_list", "POST token_revoke"
 	for _, c := range []struct {
 		role, request, body string

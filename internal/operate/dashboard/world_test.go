@@ -16,6 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
@@ -81,7 +82,7 @@ func (l *local) EnableAutorestart(process.Namespec) {}
 func (d *desk) Call(ctx context.Context, name string, params []any) (any, error) {
 	isLookup := slices.Contains([]string{
 		"ops.locate", "ops.replicas", "ops.getJobs", "supervisor.getAllProcessInfo", "supervisor.getAllConfigInfo",
-	}, name)
+	}, name) || name == "ops.on" && params[1] == "supervisor.getAllProcessInfo"
 	if !d.fake.Load() || isLookup {
 		return d.table.Call(ctx, name, params)
 	}
@@ -119,7 +120,7 @@ func newUnvisited(t *testing.T, programs string) *desk {
 			}
 		}
 	})
-	d.begin(Config{}, api.Deps{})
+	d.begin(Config{}, apitest.Deps(t, d.sup))
 	board.Store(d.Dashboard)
 	d.site = handlertest.Serve(t, d)
 	return d
@@ -128,7 +129,6 @@ func newUnvisited(t *testing.T, programs string) *desk {
 // begin makes the dashboard and runs it.
 func (d *desk) begin(cfg Config, deps api.Deps) {
 	d.t.Helper()
-	deps.Supervisor, deps.SupervisorVersion, deps.PID, deps.Log = d.sup.Supervisor, "4.3.0", 4711, d.sup.Log
 	var err error
 	if d.table, err = api.Table(deps); err != nil {
 		d.t.Fatal(err)
@@ -218,7 +218,9 @@ func newNodes(t *testing.T, programs string, more ...string) [2]*desk {
 			t.Fatal(err)
 		}
 		d.local.node.Store(n)
-		d.begin(Config{Node: n, Options: core}, api.Deps{Cluster: n, Options: core})
+		deps := apitest.Deps(t, d.sup)
+		apitest.AddCluster(&deps, n, core)
+		d.begin(Config{Node: n, Options: core}, deps)
 		peers := n.Verified(n.Handler())
 		boards := n.Verified(d.Peers())
 		server := listener.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

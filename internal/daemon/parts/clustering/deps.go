@@ -106,7 +106,7 @@ func (p *NodePart) CheckRestarts(ctx context.Context) error { return p.checkRest
 // daemon serves requests.
 func (p *NodePart) DelayStarts(caughtUp <-chan struct{}) { p.deps.CaughtUp = caughtUp }
 
-// NewMembership returns the part that joins the cluster. service supplies the data for the events that it publishes.
-func NewMembership(node *NodePart, service api.Deps) *MembershipPart {
-	return &MembershipPart{sharedState: node.sharedState, service: service}
+// NewMembership returns the part that joins the cluster.
+func NewMembership(node *NodePart) *MembershipPart {
+	return &MembershipPart{sharedState: node.sharedState}
 }

@@ -250,7 +250,6 @@ func (c *NodePart) saveTerm(term uint64) error {
 // node that was started.
 type MembershipPart struct {
 	*sharedState
-	service api.Deps
 	// workers are the heartbeat entries of the components that run on the node's event loop.
 	workers []*heartbeat.Worker
 	// needsRun is set between a successful start of the node and the call of Run.
@@ -260,7 +259,7 @@ type MembershipPart struct {
 // Open implements base.Part.
 func (m *MembershipPart) Open() error {
 	deps := m.deps
-	m.broadcast.feed = api.NewFeed(m.service, &m.broadcast)
+	m.broadcast.feed = api.NewFeed(deps.Cluster.Node, deps.Log.Logger, &m.broadcast)
 	gossip := deps.Workers.Add("Gossip", "Membership", "Sync")
 	m.workers = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), deps.Workers.Add("FSM"),
 		deps.Workers.Add("Starter"), deps.Workers.Add("Stopper"),

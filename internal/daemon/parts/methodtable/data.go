@@ -12,7 +12,7 @@ import (
 // dataHandler returns the handler that saves, moves and restores the data of apps.
 func (m *Part) dataHandler() http.Handler {
 	hooks := api.DataHooks{RecordAction: m.recordDataAction, AwaitResult: m.deps.AwaitResult}
-	handler := api.DataHandler(m.deps.Service, hooks)
+	handler := api.DataHandler(m.apiDeps, hooks)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		m.deps.AwaitOpen(r.Context())
 		m.deps.AwaitStart(r.Context())

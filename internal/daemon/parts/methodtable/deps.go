@@ -1,9 +1,13 @@
 package methodtable
 
 import (
+	"context"
+
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -18,7 +22,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Deps holds the dependencies of the part.
+// Deps holds the dependencies of the part. [api.Deps] describes those that the part only passes on.
 type Deps struct {
 	*base.Env
 	*base.Hooks
@@ -35,9 +39,27 @@ type Deps struct {
 	Loader     *configfiles.Loader
 	Supervisor *supervisor.Supervisor
 	Disabled   *api.Disabilities
-	// Service holds the implementations that other parts contribute to the RPC methods. Open fills in the remaining
-	// fields.
-	Service api.Deps
+	Members    api.Members
+	Problems   doctor.Lister
+	Examine    func(context.Context) doctor.List
+	Receivers  api.Receivers
+
+	Rollouts       api.Rollouts
+	CatchUp        func() string
+	AppData        api.AppData
+	Certificates   api.Certificates
+	Traffic        api.Traffic
+	AppliedIngress func() (options config.Ingress, obstacle string)
+
+	// ClusterParts is the zero value for a standalone daemon.
+	ClusterParts ClusterParts
+}
+
+// ClusterParts holds the dependencies on the parts that only a node of a cluster has.
+type ClusterParts struct {
+	Owners        api.Owners
+	Membership    api.Membership
+	CheckRestarts func(context.Context) error
 }
 
 // NewPart returns a part that is ready to be opened.
@@ -46,16 +68,13 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 // Table returns the table of all RPC methods.
 func (p *Part) Table() *rpc.Table { return p.table }
 
-// Service returns the complete dependencies of the RPC methods.
-func (p *Part) Service() api.Deps { return p.deps.Service }
-
 // ProcessExplainer returns the function that explains the state of a process of this node.
 func (p *Part) ProcessExplainer() api.ProcessExplainer {
-	return api.NewProcessExplainer(p.deps.Service)
+	return api.NewProcessExplainer(p.apiDeps)
 }
 
 // Directory returns the directory for service discovery.
-func (p *Part) Directory() *discovery.Directory { return p.deps.Service.Directory }
+func (p *Part) Directory() *discovery.Directory { return p.apiDeps.Directory }
 
 // CheckLoops returns the result of checking that the daemon's main loops are still responsive.
 func (p *Part) CheckLoops() health.Check { return p.checkLoops() }

@@ -1,6 +1,7 @@
 package methodtable
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -26,6 +27,7 @@ type Part struct {
 	base.Idle
 	deps *Deps
 
+	apiDeps    api.Deps
 	table      *rpc.Table
 	checkLoops func() health.Check
 }
@@ -39,54 +41,19 @@ func (m *Part) Open() (err error) {
 		State:      deps.State,
 		StartedAt:  time.Now(),
 	}
-	d := &deps.Service
-	d.Supervisor = deps.Supervisor
-	d.Scheduler = deps.Scheduler
-	d.History = deps.History
-	d.Crashes = deps.Crashes
-	d.Catalog = deps.Catalog
-	d.StateDir = deps.State.Path("")
-	d.Marks = deps.Marks
-	d.Tokens = deps.Gate.Tokens
-	d.Running = deps.Config
-	d.Log = deps.Log
-	d.SupervisorVersion = base.SupervisorVersion
-	d.PID = os.Getpid()
-	d.CheckRestart = deps.Loader.CheckRestart
-	d.ReadConfig = func(file string) (*config.Config, error) {
-		if file == "" {
-			file = deps.Path
-		}
-		return deps.Loader.Read(file, config.LoadPartly)
-	}
-	d.Editor = edit.New(edit.Config{
-		Supervisor: deps.Supervisor,
-		Flags:      deps.Loader.Flags(),
-		Locked:     m.editingLocked,
-		WriteFile:  disk.Write,
-		SyncDir:    disk.SyncDir,
-	})
 	var others discovery.Cluster
 	if c := deps.Cluster; c != nil {
 		watched.Cluster = clusterLoop{c.Node}
 		watched.Collector = c.Collector
 		watched.Statistics = c.Statistics
-		d.Cluster = c.Node
-		d.Options = c.Options
-		d.Level = &c.Log.Level
-		d.Statistics = c.Statistics
-		d.Disabilities = deps.Disabled
 		others = c.Node
-		d.TailfLimit = deps.Config.Supvisors.TailfLimit
-		d.ReloadRules = c.Rules.Reload
-		d.RulesProblems = c.Rules.Problems
-		d.RulesPaths = c.Rules.Paths
 	}
-	d.Directory = discovery.New(deps.NodeName, deps.Supervisor.Processes, others, deps.Scheduler.View)
-	deps.OnChange(d.Directory.Heard)
+	directory := discovery.New(deps.NodeName, deps.Supervisor.Processes, others, deps.Scheduler.View)
+	deps.OnChange(directory.Heard)
+	m.apiDeps = m.newAPIDeps(directory)
 	m.checkLoops = watched.CheckLoops
 	deps.AddHealth(watched.Checks)
-	m.table, err = api.Table(*d)
+	m.table, err = api.Table(m.apiDeps)
 	if err != nil {
 		return err
 	}
@@ -95,18 +62,92 @@ func (m *Part) Open() (err error) {
 	callsAfterStart(m.table, deps.Env)
 	deps.Handle(rpc.Path+"*", base.XMLRPC|base.SelfAuthorizing,
 		&rpc.Handler{Table: m.table, Observe: deps.CallObserver("xmlrpc")})
-	logs := api.Logs(m.table, *d)
+	logs := api.Logs(m.table, m.apiDeps)
 	deps.Handle(api.LogsPath, base.REST|base.SelfAuthorizing, logs)
 	if deps.Cluster != nil {
 		deps.Handle(api.PeerLogsPath, base.Peer, logs)
 	}
 	deps.Handle(backupPath, base.REST|base.Verified, api.AcceptOnly(m.serveBackup))
-	if d.AppData != nil {
-		deps.Handle(ops.DataPath+"*", base.REST|base.SelfAuthorizing, m.dataHandler())
-	}
-	deps.Handle("/logtail*", base.Login|base.SelfAuthorizing, api.LogTail(*d))
-	deps.Handle("/mainlogtail*", base.Login|base.SelfAuthorizing, api.MainLogTail(*d))
+	deps.Handle(ops.DataPath+"*", base.REST|base.SelfAuthorizing, m.dataHandler())
+	deps.Handle("/logtail*", base.Login|base.SelfAuthorizing, api.LogTail(m.apiDeps))
+	deps.Handle("/mainlogtail*", base.Login|base.SelfAuthorizing, api.MainLogTail(m.apiDeps))
 	return nil
+}
+
+// newAPIDeps returns the dependencies of the RPC methods. api.Table rejects them if one is missing.
+func (m *Part) newAPIDeps(directory *discovery.Directory) api.Deps {
+	deps := m.deps
+	var tailfLimit int64
+	if deps.Cluster != nil {
+		tailfLimit = deps.Config.Supvisors.TailfLimit
+	}
+	return api.Deps{
+		IsClustered: deps.Cluster != nil,
+		ClusterDeps: m.newClusterDeps(),
+
+		Supervisor:        deps.Supervisor,
+		Scheduler:         deps.Scheduler,
+		SupervisorVersion: base.SupervisorVersion,
+		PID:               os.Getpid(),
+		Log:               deps.Log,
+		TailfLimit:        tailfLimit,
+		Binary:            deps.DescribeBinary,
+		Upgrade:           deps.Upgrade,
+
+		StateDir:  deps.State.Path(""),
+		History:   deps.History,
+		Crashes:   deps.Crashes,
+		Catalog:   deps.Catalog,
+		Marks:     deps.Marks,
+		Directory: directory,
+		Problems:  deps.Problems,
+		Examine:   deps.Examine,
+		Receivers: deps.Receivers,
+
+		Running: deps.Config,
+		ReadConfig: func(file string) (*config.Config, error) {
+			return deps.Loader.Read(cmp.Or(file, deps.Path), config.LoadPartly)
+		},
+		CheckRestart: deps.Loader.CheckRestart,
+		Editor: edit.New(edit.Config{
+			Supervisor: deps.Supervisor,
+			Flags:      deps.Loader.Flags(),
+			Locked:     m.editingLocked,
+			WriteFile:  disk.Write,
+			SyncDir:    disk.SyncDir,
+		}),
+		Tokens:  deps.Gate.Tokens,
+		Members: deps.Members,
+
+		Rollouts:       deps.Rollouts,
+		CatchUp:        deps.CatchUp,
+		AppData:        deps.AppData,
+		Certificates:   deps.Certificates,
+		Traffic:        deps.Traffic,
+		AppliedIngress: deps.AppliedIngress,
+	}
+}
+
+// newClusterDeps returns the zero value for a standalone daemon.
+func (m *Part) newClusterDeps() api.ClusterDeps {
+	c, parts := m.deps.Cluster, m.deps.ClusterParts
+	if c == nil {
+		return api.ClusterDeps{}
+	}
+	return api.ClusterDeps{
+		Cluster:         c.Node,
+		Options:         new(c.Options),
+		Owners:          parts.Owners,
+		Membership:      parts.Membership,
+		AuthorizeOnPeer: c.Authorize,
+		CheckRestarts:   parts.CheckRestarts,
+		Statistics:      c.Statistics,
+		Level:           &c.Log.Level,
+		Disabilities:    m.deps.Disabled,
+		ReloadRules:     c.Rules.Reload,
+		RulesProblems:   c.Rules.Problems,
+		RulesPaths:      c.Rules.Paths,
+	}
 }
 
 // clusterLoop adapts the event loop of the cluster node to health.Loop.

@@ -1,4 +1,4 @@
-package api
+package apitest
 
 import (
 	"context"
@@ -14,14 +14,12 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/supervisor/stats"
-	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )
 
-// fakeCluster is a Cluster of three real cluster cores, n1 to n3, that exchange messages without delay. The
+// Cluster is an api.Cluster of three real cluster cores, n1 to n3, that exchange messages without delay. The
 // tests call the methods of n1. The simulated time advances only when a core waits for something.
-type fakeCluster struct {
+type Cluster struct {
 	t     *testing.T
 	clock node.Clock
 
@@ -33,10 +31,10 @@ type fakeCluster struct {
 	replies map[uint64]cluster.Reply
 	// logs holds the log messages of n1.
 	logs []string
-	// ended has one entry for each End effect of n1. The entry is true for a restart.
-	ended []bool
-	// seen is called with each new cluster view of n1. It may be nil.
-	seen func(*cluster.View)
+	// Ended has one entry for each End effect of n1. The entry is true for a restart.
+	Ended []bool
+	// Seen is called with each new cluster view of n1. It may be nil.
+	Seen func(*cluster.View)
 }
 
 type fakeNode struct {
@@ -51,8 +49,8 @@ type fakeNode struct {
 	local func(cluster.Order) error
 }
 
-// fakeOptions are the options of the core of the first node.
-func fakeOptions(t *testing.T) cluster.Config {
+// Options returns the options of the core of the first node.
+func Options(t *testing.T) cluster.Config {
 	t.Helper()
 	set, problems := rules.Parse("rules.xml", []byte(sampleRules))
 	for _, p := range problems {
@@ -87,12 +85,12 @@ func fakeOptions(t *testing.T) cluster.Config {
 	return c
 }
 
-// newFakeCluster returns a cluster whose nodes have not yet discovered each other. programs returns the
+// NewCluster returns a cluster whose nodes have not yet discovered each other. programs returns the
 // processes of a node.
-func newFakeCluster(
+func NewCluster(
 	t *testing.T, options cluster.Config, programs func(nick string) []cluster.ProcessInfo,
-) *fakeCluster {
-	f := &fakeCluster{t: t, clock: node.NewClock(), now: time.Now(), replies: map[uint64]cluster.Reply{}}
+) *Cluster {
+	f := &Cluster{t: t, clock: node.NewClock(), now: time.Now(), replies: map[uint64]cluster.Reply{}}
 	for _, id := range options.Instances {
 		o := options
 		o.Self, o.Epoch, o.Processes = id.Identifier, "run of "+id.Nick, programs(id.Nick)
@@ -107,12 +105,12 @@ func newFakeCluster(
 		}
 		f.nodes = append(f.nodes, n)
 	}
-	f.tick()
+	f.Tick()
 	return f
 }
 
-// meet makes the named nodes discover each other.
-func (f *fakeCluster) meet(nicks ...string) {
+// Meet makes the named nodes discover each other.
+func (f *Cluster) Meet(nicks ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, a := range f.nodes {
@@ -131,11 +129,11 @@ func (f *fakeCluster) meet(nicks ...string) {
 	f.drain()
 }
 
-// operate brings the cluster into OPERATION.
-func (f *fakeCluster) operate() *fakeCluster {
-	f.meet("n1", "n2", "n3")
+// Operate brings the cluster into OPERATION.
+func (f *Cluster) Operate() *Cluster {
+	f.Meet("n1", "n2", "n3")
 	for range 20 {
-		f.tick()
+		f.Tick()
 		if f.View().Self.Modes.State == cluster.Operation {
 			return f
 		}
@@ -144,14 +142,14 @@ func (f *fakeCluster) operate() *fakeCluster {
 	return nil
 }
 
-// tick lets 5 seconds pass.
-func (f *fakeCluster) tick() {
+// Tick lets 5 seconds pass.
+func (f *Cluster) Tick() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.passTime()
 }
 
-func (f *fakeCluster) passTime() {
+func (f *Cluster) passTime() {
 	for range 5 {
 		f.now = f.now.Add(time.Second)
 		for _, n := range f.nodes {
@@ -173,7 +171,7 @@ func (f *fakeCluster) passTime() {
 }
 
 // drain delivers queued messages until none is left. The caller must hold f.mu.
-func (f *fakeCluster) drain() {
+func (f *Cluster) drain() {
 	for len(f.queue) > 0 {
 		next := f.queue[0]
 		f.queue = f.queue[1:]
@@ -181,17 +179,17 @@ func (f *fakeCluster) drain() {
 	}
 }
 
-func (f *fakeCluster) step(n *fakeNode, ev cluster.Event) {
+func (f *Cluster) step(n *fakeNode, ev cluster.Event) {
 	effects := n.core.Step(f.now, ev)
-	if n == f.nodes[0] && f.seen != nil {
-		f.seen(n.core.View())
+	if n == f.nodes[0] && f.Seen != nil {
+		f.Seen(n.core.View())
 	}
 	for _, e := range effects {
 		f.carryOut(n, e)
 	}
 }
 
-func (f *fakeCluster) carryOut(n *fakeNode, e cluster.Effect) {
+func (f *Cluster) carryOut(n *fakeNode, e cluster.Effect) {
 	switch e := e.(type) {
 	case cluster.Share:
 		for _, peer := range f.nodes {
@@ -222,7 +220,7 @@ func (f *fakeCluster) carryOut(n *fakeNode, e cluster.Effect) {
 		f.replies[e.ID] = e
 	case cluster.End:
 		if n == f.nodes[0] {
-			f.ended = append(f.ended, e.Restart)
+			f.Ended = append(f.Ended, e.Restart)
 		}
 	case cluster.Log:
 		if n == f.nodes[0] {
@@ -232,7 +230,7 @@ func (f *fakeCluster) carryOut(n *fakeNode, e cluster.Effect) {
 }
 
 // execute carries out a start or stop command on a node without delay.
-func (f *fakeCluster) execute(n *fakeNode, o cluster.Order) {
+func (f *Cluster) execute(n *fakeNode, o cluster.Order) {
 	if n.local != nil {
 		// A real node also runs the command on its own goroutine, and reports the outcome through events.
 		go n.local(o)
@@ -249,7 +247,7 @@ func (f *fakeCluster) execute(n *fakeNode, o cluster.Order) {
 }
 
 // change puts a process of a node into a state.
-func (f *fakeCluster) change(n *fakeNode, info *cluster.ProcessInfo, state process.State) {
+func (f *Cluster) change(n *fakeNode, info *cluster.ProcessInfo, state process.State) {
 	info.State, info.Now, info.NowMono = state, node.Wall(f.now), f.clock.Mono(f.now)
 	switch state {
 	case process.Starting:
@@ -260,8 +258,33 @@ func (f *fakeCluster) change(n *fakeNode, info *cluster.ProcessInfo, state proce
 	f.step(n, cluster.LocalProcess{Info: *info})
 }
 
-// set changes the state of a process on a node, without a request from the cluster.
-func (f *fakeCluster) set(nick, namespec string, states ...process.State) {
+// findNode returns the node with a nick, which must exist.
+func (f *Cluster) findNode(nick string) *fakeNode {
+	return f.nodes[slices.IndexFunc(f.nodes, func(n *fakeNode) bool { return n.id.Nick == nick })]
+}
+
+// Now returns the simulated time.
+func (f *Cluster) Now() time.Time { return f.now }
+
+// Ticks returns the number of ticks that a node has had.
+func (f *Cluster) Ticks(nick string) int { return f.findNode(nick).ticks }
+
+// Process returns the state of a process on a node. If the caller changes it, the cluster learns of the change with
+// the next state of the process, or from an event that the caller passes to Step.
+func (f *Cluster) Process(nick, namespec string) *cluster.ProcessInfo {
+	return f.findNode(nick).procs[process.ParseNamespec(namespec)]
+}
+
+// Step passes an event to the core of a node, and delivers the resulting messages.
+func (f *Cluster) Step(nick string, ev cluster.Event) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.step(f.findNode(nick), ev)
+	f.drain()
+}
+
+// Set changes the state of a process on a node, without a request from the cluster.
+func (f *Cluster) Set(nick, namespec string, states ...process.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, n := range f.nodes {
@@ -274,31 +297,33 @@ func (f *fakeCluster) set(nick, namespec string, states ...process.State) {
 	}
 }
 
-// View implements Cluster.
-func (f *fakeCluster) View() *cluster.View {
+// View implements api.Cluster.
+func (f *Cluster) View() *cluster.View {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.nodes[0].core.View()
 }
 
-// Clock implements Cluster.
-func (f *fakeCluster) Clock() node.Clock { return f.clock }
+// Clock implements api.Cluster.
+func (f *Cluster) Clock() node.Clock { return f.clock }
 
-func (f *fakeCluster) Request(context.Context, string, string, string, []byte) (*http.Response, error) {
+// Request implements api.Cluster. It always fails.
+func (f *Cluster) Request(context.Context, string, string, string, []byte) (*http.Response, error) {
 	return nil, errors.New("there are no peers")
 }
 
-func (f *fakeCluster) Call(context.Context, string, string, ...any) (any, error) {
+// Call implements api.Cluster. It always fails.
+func (f *Cluster) Call(context.Context, string, string, ...any) (any, error) {
 	return nil, errors.New("there are no peers")
 }
 
-// ReadRules implements Cluster. It reports that n2 rejects the rules.
-func (f *fakeCluster) ReadRules(context.Context) error {
+// ReadRules implements api.Cluster. It reports that n2 rejects the rules.
+func (f *Cluster) ReadRules(context.Context) error {
 	return errors.New("n2: rules.xml:3: no such element")
 }
 
-// Ask implements Cluster. It advances the simulated time until the request has a response.
-func (f *fakeCluster) Ask(ctx context.Context, r cluster.Request) (any, error) {
+// Ask implements api.Cluster. It advances the simulated time until the request has a response.
+func (f *Cluster) Ask(ctx context.Context, r cluster.Request) (any, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.asked++
@@ -318,7 +343,7 @@ func (f *fakeCluster) Ask(ctx context.Context, r cluster.Request) (any, error) {
 }
 
 // heard forwards an event from the real Supervisor to the cluster core of n1.
-func (f *fakeCluster) heard(ev event.Event) {
+func (f *Cluster) heard(ev event.Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var info process.Info
@@ -342,7 +367,7 @@ func (f *fakeCluster) heard(ev event.Event) {
 	f.drain()
 }
 
-func (f *fakeCluster) fact(info process.Info) cluster.ProcessInfo {
+func (f *Cluster) fact(info process.Info) cluster.ProcessInfo {
 	return cluster.ProcessInfo{
 		Group:     info.Group,
 		Name:      info.Name,
@@ -361,7 +386,7 @@ func (f *fakeCluster) fact(info process.Info) cluster.ProcessInfo {
 	}
 }
 
-// sampleRules and samplePrograms configure the reference cluster, which uses most features and is idle.
+// sampleRules and SamplePrograms configure the reference cluster, which uses most features and is idle.
 const sampleRules = `<?xml version="1.0" encoding="UTF-8"?>
 <root>
   <alias name="duo">n2,n3</alias>
@@ -391,7 +416,8 @@ const sampleRules = `<?xml version="1.0" encoding="UTF-8"?>
   <application name="empty"/>
 </root>`
 
-func samplePrograms(nick string) []cluster.ProcessInfo {
+// SamplePrograms returns the processes of a node of the reference cluster.
+func SamplePrograms(nick string) []cluster.ProcessInfo {
 	var all []cluster.ProcessInfo
 	add := func(group, program, name string, index, startSecs int) {
 		all = append(all, cluster.ProcessInfo{
@@ -426,41 +452,47 @@ func samplePrograms(nick string) []cluster.ProcessInfo {
 	return all
 }
 
-// newClusterDaemon returns a daemon without programs whose supvisors.* methods use a fake cluster.
-func newClusterDaemon(t *testing.T, prepare func(*fakeCluster)) (*daemon, *fakeCluster) {
+// NewClusterDaemon returns a daemon without programs whose supvisors.* methods use a fake cluster.
+func NewClusterDaemon(t *testing.T, prepare func(*Cluster)) (*Daemon, *Cluster) {
 	t.Helper()
-	options := fakeOptions(t)
-	f := newFakeCluster(t, options, samplePrograms)
+	options := Options(t)
+	f := NewCluster(t, options, SamplePrograms)
 	prepare(f)
-	return newDaemon(t, "", func(d *daemon) {
-		d.deps.Cluster, d.deps.Options = f, options
-		d.deps.RulesProblems = func() *[]rules.Problem {
+	return NewDaemon(t, "", func(d *Daemon) {
+		AddCluster(&d.Deps, f, options)
+		d.Deps.RulesProblems = func() *[]rules.Problem {
 			return &[]rules.Problem{{File: "rules.xml", Line: 3, Text: "no such element"}, {Warning: true}}
 		}
-		d.deps.Statistics = stats.New(stats.Config{Host: true, Period: 5 * time.Second})
 	}), f
 }
 
-// identifiers returns the full names of nodes given by nick.
-func identifiers(nicks ...string) []any {
-	all := []any{}
-	for _, nick := range nicks {
-		all = append(all, nick+".test:6000"+nick[1:])
-	}
-	return all
-}
-
-// pick returns some members of a struct.
-func pick(v any, names ...string) rpc.Map {
-	m, ok := v.(rpc.Map)
-	if !ok {
-		return nil
-	}
-	var some rpc.Map
-	for _, member := range m {
-		if slices.Contains(names, member.Name) {
-			some = append(some, member)
+// NewNodeDaemon returns a daemon with real processes that is node n1 of a cluster in the OPERATION state. The
+// other nodes have just the program only2.
+func NewNodeDaemon(t *testing.T, programs string, prepare func(*Daemon)) *Daemon {
+	t.Helper()
+	return NewDaemon(t, programs, func(d *Daemon) {
+		options := Options(t)
+		f := NewCluster(t, options, func(nick string) (all []cluster.ProcessInfo) {
+			if nick != "n1" {
+				return []cluster.ProcessInfo{{Group: "only2", Name: "only2", Program: "only2", Expected: true}}
+			}
+			for _, p := range d.Sup.Processes() {
+				all = append(all, (&Cluster{}).fact(p.Info))
+			}
+			return all
+		})
+		f.nodes[0].local = func(o cluster.Order) error {
+			if o.Action == cluster.StartProcess {
+				return d.Sup.StartProcessArgs(context.Background(), o.Namespec, o.ExtraArgs, false)
+			}
+			return d.Sup.StopProcess(context.Background(), o.Namespec, false)
 		}
-	}
-	return some
+		f.Operate()
+		heard := f.heard
+		d.notify.Store(&heard)
+		AddCluster(&d.Deps, f, options)
+		if prepare != nil {
+			prepare(d)
+		}
+	})
 }

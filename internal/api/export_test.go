@@ -1,0 +1,29 @@
+package api
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/secret"
+)
+
+// These names give the tests of package api_test access to internals.
+
+const MaxCauses = maxCauses
+
+var (
+	AllMethods            = allMethods
+	DescribeUnreadableLog = describeUnreadableLog
+	ListApps              = listApps
+	UnreadNodeLine        = unreadNodeLine
+)
+
+func Secrets(ctx context.Context, deps Deps) ([]secret.String, error) {
+	return newOperations(deps).secrets(ctx)
+}
+
+func (f *Feed) PublishChanges(v *cluster.View) { f.publishChanges(v) }
+
+func (d *Disabilities) Name() string { return d.name }
+
+func (d *Disabilities) SetName(name string) { d.name = name }
