@@ -10,6 +10,9 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/access/auth"
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -37,7 +40,7 @@ func Authorize(ctx context.Context, sup *supervisor.Supervisor, action Action) e
 	client := caller.From(ctx)
 	for _, name := range action.Processes {
 		if !client.MayAccess(name) {
-			return outOfScopeFault(name)
+			return faults.OutOfScope(name)
 		}
 		if !action.HasExtraArgs {
 			continue
@@ -98,20 +101,20 @@ func (o *operations) authorizeCall(ctx context.Context, m *rpc.Method, p policy,
 			return err
 		}
 	}
-	if p.affects == nil {
+	if p.affects == nil || o.cluster == nil {
 		return nil
 	}
 	c := o.newCall(ctx, m, args)
-	return o.authorizeOnNodes(ctx, c.actionsOn(o.affectedProcesses(p, c)))
+	return o.authorizeOnNodes(ctx, c.actionsOn(p.affects(c)))
 }
 
 func (o *operations) newCall(ctx context.Context, m *rpc.Method, args rpc.Args) call {
-	return call{ctx: ctx, view: o.view(), owners: o.owners, method: m, args: args}
+	return call{ctx: ctx, view: o.nodes.View(), owners: o.owners, method: m, args: args}
 }
 
 // actionsOn returns the share of the call that each of the nodes must authorize, by identifier.
 func (c call) actionsOn(nodes processesByNode) map[string]Action {
-	hasExtraArgs := stringArg(c.method, c.args, argsParam.Name) != ""
+	hasExtraArgs := stringArg(c.method, c.args, param.ExtraArgs.Name) != ""
 	actions := map[string]Action{}
 	for identifier, processes := range nodes {
 		actions[identifier] = Action{Role: c.method.Access.Role(), Processes: processes, HasExtraArgs: hasExtraArgs}
@@ -123,7 +126,7 @@ func (c call) actionsOn(nodes processesByNode) map[string]Action {
 // Otherwise a node could reject the request halfway, for example between the stop and the start of a restart.
 // The keys of actions are node identifiers.
 func (o *operations) authorizeOnNodes(ctx context.Context, actions map[string]Action) error {
-	view, client := o.view(), caller.From(ctx)
+	view, client := o.nodes.View(), caller.From(ctx)
 	identifiers := slices.Sorted(maps.Keys(actions))
 	rejections := make([]error, len(identifiers))
 	var requests sync.WaitGroup
@@ -134,7 +137,7 @@ func (o *operations) authorizeOnNodes(ctx context.Context, actions map[string]Ac
 			rejections[i] = Authorize(ctx, o.sup, actions[identifier])
 		case !client.MayUseNode(node.Nick):
 			rejections[i] = rpc.NewFault(rpc.Forbidden, "this user has no access to the node "+node.Nick)
-		case isReachable(node):
+		case topology.IsReachable(node):
 			requests.Go(func() { rejections[i] = o.authorizeOnPeer(ctx, identifier, actions[identifier]) })
 		}
 	}
@@ -153,5 +156,5 @@ func stringArg(m *rpc.Method, args rpc.Args, name string) string {
 	if i < 0 {
 		return ""
 	}
-	return asText(args.Value(i))
+	return param.Text(args.Value(i))
 }

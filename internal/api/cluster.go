@@ -146,9 +146,7 @@ var (
 		Values: enumNames(rules.MostLoadedNode),
 		Doc:    "how an instance is chosen, by name or number",
 	}
-	applicationParam = rpc.Param{Name: "application_name", Kind: rpc.String, Doc: "name of the application"}
-	namespecParam    = rpc.Param{Name: "namespec", Kind: rpc.String, Doc: "name, group:name or group:*"}
-	identifierParam  = rpc.Param{
+	identifierParam = rpc.Param{
 		Name: "identifier",
 		Kind: rpc.String,
 		Doc:  "identifier, nick or stereotype of an instance",
@@ -159,20 +157,5 @@ var (
 		Optional: true,
 		Default:  localIdentifier,
 		Doc:      identifierParam.Doc + ", or a dot for this instance",
-	}
-	argsParam = rpc.Param{
-		Name:     "extra_args",
-		Kind:     rpc.String,
-		Secret:   true,
-		Optional: true,
-		Default:  "",
-		Doc:      "arguments added to the command line",
-	}
-	waitParam = rpc.Param{
-		Name:     "wait",
-		Kind:     rpc.Boolean,
-		Optional: true,
-		Default:  true,
-		Doc:      "whether to wait until the action has finished",
 	}
 )

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -21,8 +23,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.start_application",
 			Doc:    "Start a managed application by its start sequence.",
 			Access: rpc.Act,
-			Params: []rpc.Param{strategyParam, applicationParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{strategyParam, param.Application, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.StartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)},
@@ -33,8 +35,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.stop_application",
 			Doc:    "Stop a managed application by its stop sequence.",
 			Access: rpc.Act,
-			Params: []rpc.Param{applicationParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{param.Application, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return s.submit(ctx, cluster.StopApplication{Name: a.String(0), Wait: a.Bool(1)}, nil)
 			},
@@ -43,8 +45,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.restart_application",
 			Doc:    "Stop an application, then start it.",
 			Access: rpc.Act,
-			Params: []rpc.Param{strategyParam, applicationParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{strategyParam, param.Application, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.RestartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)},
@@ -55,8 +57,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.start_process",
 			Doc:    "Start a process, or all of a group, on the instances that the strategy chooses.",
 			Access: rpc.Act,
-			Params: []rpc.Param{strategyParam, namespecParam, argsParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{strategyParam, param.Namespec, param.ExtraArgs, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.StartProcesses{
@@ -75,7 +77,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 				Name: "regex",
 				Kind: rpc.String,
 				Doc:  "regular expression to be found in the namespec",
-			}, argsParam, waitParam},
+			}, param.ExtraArgs, param.Wait},
 			Result: rpc.Result{Kind: rpc.String, Doc: "namespec of the process that was started", Type: ""},
 			Fn:     s.startAny,
 		},
@@ -83,8 +85,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.stop_process",
 			Doc:    "Stop a process, or all of a group, wherever it runs.",
 			Access: rpc.Act,
-			Params: []rpc.Param{namespecParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{param.Namespec, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return s.submit(ctx, cluster.StopProcesses{Namespec: a.String(0), Wait: a.Bool(1)}, nil)
 			},
@@ -93,8 +95,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.restart_process",
 			Doc:    "Stop a process, or all of a group, then start it where the strategy says.",
 			Access: rpc.Act,
-			Params: []rpc.Param{strategyParam, namespecParam, argsParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{strategyParam, param.Namespec, param.ExtraArgs, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.RestartProcesses{
@@ -109,7 +111,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.test_start_application",
 			Doc:    "Predict where the processes of an application would be started.",
 			Access: rpc.Read,
-			Params: []rpc.Param{strategyParam, applicationParam},
+			Params: []rpc.Param{strategyParam, param.Application},
 			Result: predicted,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
@@ -120,11 +122,11 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.test_start_process",
 			Doc:    "Predict where a process, or those of a group, would be started.",
 			Access: rpc.Read,
-			Params: []rpc.Param{strategyParam, namespecParam},
+			Params: []rpc.Param{strategyParam, param.Namespec},
 			Result: predicted,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
-				name := expandAppName(s.node.View(), a.String(1))
+				name := listing.ExpandAppName(s.node.View(), a.String(1))
 				request := cluster.TestStartProcess{Strategy: strategy, Namespec: name, SkipsTasks: name != a.String(1)}
 				return s.predict(ctx, request, err)
 			},
@@ -150,8 +152,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.restart_sequence",
 			Doc:    "Start all applications by their start sequences again.",
 			Access: rpc.Act,
-			Params: []rpc.Param{waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{param.Wait},
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return s.submit(ctx, cluster.RestartSequence{Wait: a.Bool(0)}, nil)
 			},
@@ -167,7 +169,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 				Default:  "",
 				Doc:      "identifier or nick of the Master",
 			}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return s.submit(ctx, cluster.EndSync{Master: a.String(0)}, nil)
 			},
@@ -176,7 +178,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.reread_rules",
 			Doc:    "Make all instances read their rules files again. The fault names those that keep their old rules.",
 			Access: rpc.Admin,
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn:     func(ctx context.Context, _ rpc.Args) (any, error) { return true, s.node.ReadRules(ctx) },
 		},
 		{
@@ -184,7 +186,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Doc:    "Remove a discovered instance that is lost from the member lists of all instances.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{identifierParam},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return s.submit(ctx, cluster.ForgetInstance{Identifier: a.String(0)}, nil)
 			},
@@ -193,7 +195,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.restart",
 			Doc:    "Stop all applications and restart all instances.",
 			Access: rpc.Admin,
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				return s.submit(ctx, cluster.Restart{}, s.deps.CheckRestarts(ctx))
 			},
@@ -202,7 +204,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Name:   "supvisors.shutdown",
 			Doc:    "Stop all applications and shut all instances down.",
 			Access: rpc.Admin,
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				return s.submit(ctx, cluster.Shutdown{}, nil)
 			},

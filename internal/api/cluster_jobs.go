@@ -6,6 +6,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/clusterjobs"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -46,7 +48,7 @@ func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []
 	switch {
 	case scheduleErr != nil:
 		return nil, scheduleErr
-	case wasScheduled && hasReason(err, cluster.NotRunning):
+	case wasScheduled && faults.HasReason(err, cluster.NotRunning):
 		return true, nil
 	}
 	return result, err
@@ -54,14 +56,14 @@ func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []
 
 // startProcessesWithJobs resumes the schedules of the jobs that ns selects, and submits the start request.
 func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Request, ns process.Namespec) (any, error) {
-	if findReplicatedJob(s.node.View(), ns) != nil {
+	if clusterjobs.FindReplicated(s.node.View(), ns) != nil {
 		return s.startReplicatedJob(ctx, r, ns)
 	}
-	s.resumeJobs(clusterJobs(s.deps.Owners, s.node.View(), ns))
+	s.resumeJobs(clusterjobs.Leased(s.deps.Owners, s.node.View(), ns))
 	result, err := s.node.Ask(ctx, r)
 	// A job that the request names may have finished or failed its run already, which does not end a schedule.
-	hasRunEnded := !ns.WholeGroup() && hasReason(err, cluster.NotRunning)
-	if err == nil || hasRunEnded || hasReason(err, cluster.AlreadyStarted) {
+	hasRunEnded := !ns.WholeGroup() && faults.HasReason(err, cluster.NotRunning)
+	if err == nil || hasRunEnded || faults.HasReason(err, cluster.AlreadyStarted) {
 		_, resumeErr := s.resumeJobsOf(ctx, ns)
 		err = cmp.Or(err, resumeErr)
 	}
@@ -74,15 +76,15 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 	if app == nil {
 		return s.node.Ask(ctx, r)
 	}
-	hasResumed := s.resumeJobs(clusterJobs(s.deps.Owners, s.node.View(), process.Namespec{Group: app.Name}))
+	hasResumed := s.resumeJobs(clusterjobs.Leased(s.deps.Owners, s.node.View(), process.Namespec{Group: app.Name}))
 	isSequenced := func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 && !p.RunsOnSchedule() }
 	result, err := s.node.Ask(ctx, r)
-	if hasReason(err, cluster.NotManaged) {
+	if faults.HasReason(err, cluster.NotManaged) {
 		return result, err
 	}
 	// A restart has just stopped the schedules of the jobs that were running, so they must be resumed.
 	hasJobs, resumeErr := s.resumeJobsOf(ctx, process.Namespec{Group: app.Name})
-	hasStartedNothing := hasReason(err, cluster.AbnormalTermination) || hasReason(err, cluster.NotRunning)
+	hasStartedNothing := faults.HasReason(err, cluster.AbnormalTermination) || faults.HasReason(err, cluster.NotRunning)
 	hasReplicas := len(s.node.View().ProgramsOf(app.Name)) > 0
 	if (hasResumed || hasJobs) && hasStartedNothing && !hasReplicas && !slices.ContainsFunc(app.Processes, isSequenced) {
 		result = true
@@ -112,33 +114,12 @@ func (p *programs) stopRemoteRun(ctx context.Context, ns process.Namespec, wait 
 	}
 	view := p.deps.Cluster.View()
 	isOther := func(identifier string) bool { return identifier != view.Self.Identifier }
-	if len(clusterJobs(p.deps.Owners, view, ns)) == 0 || !slices.ContainsFunc(view.Process(ns).Running, isOther) {
+	if len(clusterjobs.Leased(p.deps.Owners, view, ns)) == 0 || !slices.ContainsFunc(view.Process(ns).Running, isOther) {
 		return stopErr
 	}
 	_, err := p.deps.Cluster.Ask(ctx, cluster.StopProcesses{Namespec: ns.String(), Wait: wait})
-	if hasReason(err, cluster.NotRunning) {
+	if faults.HasReason(err, cluster.NotRunning) {
 		return stopErr
 	}
 	return err
-}
-
-// clusterJobs returns the scheduled jobs that wanted selects and that need a cluster lease (policy QUORUM).
-// It omits replicas, whose schedules the scheduler controls. owners may be nil.
-func clusterJobs(owners Owners, view *cluster.View, wanted process.Namespec) (jobs []process.Namespec) {
-	app := view.Application(wanted.Group)
-	if owners == nil || app == nil {
-		return nil
-	}
-	for _, p := range app.Processes {
-		if (wanted.WholeGroup() || p.Namespec == wanted) && p.IsJob() && !p.IsReplica &&
-			owners.Ownership(p.Namespec).Leased {
-			jobs = append(jobs, p.Namespec)
-		}
-	}
-	return jobs
-}
-
-func hasReason(err error, reason cluster.Reason) bool {
-	rejection, ok := errors.AsType[*cluster.RequestError](err)
-	return ok && rejection.Reason == reason
 }

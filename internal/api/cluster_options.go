@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -29,7 +30,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 				Values: levelNames(),
 				Doc:    "the level, by name or number",
 			}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn:     s.changeLogLevel,
 		},
 		{
@@ -79,7 +80,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 			Doc:    "Start or stop collecting the statistics of the host.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{enabled("enable_host", "whether to collect them")},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				s.deps.Statistics.EnableHost(a.Bool(0))
 				return true, nil
@@ -90,7 +91,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 			Doc:    "Start or stop collecting the statistics of the processes.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{enabled("enable_process", "whether to collect them")},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				s.deps.Statistics.EnableProcess(a.Bool(0))
 				return true, nil
@@ -101,7 +102,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 			Doc:    "Change the period of the statistics.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "collecting_period", Kind: rpc.Double, Doc: "seconds between two samples"}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn:     s.updatePeriod,
 		},
 	}

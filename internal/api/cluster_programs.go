@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -18,9 +20,6 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// programParam is the RPC parameter for the name of a [program:x] section.
-var programParam = rpc.Param{Name: "program_name", Kind: rpc.String, Doc: "name of the program section"}
-
 // programMethods returns the supvisors.* methods that change programs on the local node only.
 func (s *supvisors) programMethods() []rpc.Method {
 	return []rpc.Method{
@@ -28,20 +27,20 @@ func (s *supvisors) programMethods() []rpc.Method {
 			Name:   "supvisors.start_args",
 			Doc:    "Start a process on this instance, with arguments.",
 			Access: rpc.Act,
-			Params: []rpc.Param{namespecParam, argsParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{param.Namespec, param.ExtraArgs, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn:     s.startArgs,
 		},
 		{
 			Name:   "supvisors.update_numprocs",
 			Doc:    "Change how many processes a program has on this instance.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{programParam, {
+			Params: []rpc.Param{param.Program, {
 				Name: "numprocs",
 				Kind: rpc.Any,
 				Word: "int",
 				Doc:  "the number, at least 1",
-			}, waitParam,
+			}, param.Wait,
 				{
 					Name:     "lazy",
 					Kind:     rpc.Boolean,
@@ -49,23 +48,23 @@ func (s *supvisors) programMethods() []rpc.Method {
 					Default:  false,
 					Doc:      "whether surplus processes may keep running until they exit",
 				}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn:     ignoreDisconnect(s.updateNumprocs),
 		},
 		{
 			Name:   "supvisors.enable",
 			Doc:    "Allow the starts of a program on this instance again.",
 			Access: rpc.Act,
-			Params: []rpc.Param{programParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{param.Program, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn:     ignoreDisconnect(s.enable),
 		},
 		{
 			Name:   "supvisors.disable",
 			Doc:    "Stop the processes of a program on this instance and forbid their starts.",
 			Access: rpc.Act,
-			Params: []rpc.Param{programParam, waitParam},
-			Result: alwaysTrue,
+			Params: []rpc.Param{param.Program, param.Wait},
+			Result: param.AlwaysTrue,
 			Fn:     ignoreDisconnect(s.disable),
 		},
 	}
@@ -89,9 +88,9 @@ func (s *supvisors) startArgs(ctx context.Context, a rpc.Args) (any, error) {
 	}
 	ns := process.ParseNamespec(name)
 	if _, err := s.deps.Supervisor.Process(ns); err != nil {
-		return nil, withSubject("namespec="+name+" unknown to Supervisor", err)
+		return nil, faults.WithSubject("namespec="+name+" unknown to Supervisor", err)
 	}
-	return true, withSubject(name, s.deps.Supervisor.StartProcessArgs(ctx, ns, a.String(1), a.Bool(2)))
+	return true, faults.WithSubject(name, s.deps.Supervisor.StartProcessArgs(ctx, ns, a.String(1), a.Bool(2)))
 }
 
 // checkProgram returns an error unless the cluster is operational and the program is configured on this node.
@@ -188,7 +187,7 @@ func (s *supvisors) setDisabled(ctx context.Context, program string, on bool) er
 		return err
 	}
 	if err := s.deps.Supervisor.SetDisabled(ctx, program, on); err != nil {
-		return withSubject("program="+program+" unknown to Supvisors", err)
+		return faults.WithSubject("program="+program+" unknown to Supvisors", err)
 	}
 	s.syncView(ctx)
 	return s.deps.Disabilities.Save(s.deps.Supervisor)

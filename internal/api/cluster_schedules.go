@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/clusterjobs"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -20,38 +22,10 @@ type nodeSchedule struct {
 	node *cluster.InstanceView
 }
 
-// unleasedJobs returns the jobs without QUORUM that the name of a process or a group selects, except for replicas.
-// Owners may be nil.
-func unleasedJobs(owners Owners, view *cluster.View, wanted process.Namespec) (jobs []*cluster.ProcessView) {
-	app := view.Application(wanted.Group)
-	if app == nil {
-		return nil
-	}
-	leased := clusterJobs(owners, view, wanted)
-	for _, p := range app.Processes {
-		if (wanted.WholeGroup() || p.Namespec == wanted) && p.RunsOnSchedule() && !p.IsReplica &&
-			!slices.Contains(leased, p.Namespec) {
-			jobs = append(jobs, p)
-		}
-	}
-	return jobs
-}
-
-// nodesOfJob returns the running nodes on which a job has a schedule and is enabled.
-func nodesOfJob(view *cluster.View, job *cluster.ProcessView) (nodes []*cluster.InstanceView) {
-	for _, at := range job.Infos {
-		node := view.Instance(at.Identifier)
-		if at.Info.Job && !at.Info.Disabled && node != nil && node.State == cluster.InstanceRunning {
-			nodes = append(nodes, node)
-		}
-	}
-	return nodes
-}
-
 // stopWithSchedules carries out a stop request, and ends the schedules of the selected jobs on all nodes.
 func (s *supvisors) stopWithSchedules(ctx context.Context, r cluster.Request, wanted process.Namespec) (any, error) {
 	view := s.node.View()
-	jobs := unleasedJobs(s.deps.Owners, view, wanted)
+	jobs := clusterjobs.Unleased(s.deps.Owners, view, wanted)
 	var wait bool
 	switch r := r.(type) {
 	case cluster.StopProcesses:
@@ -66,7 +40,7 @@ func (s *supvisors) stopWithSchedules(ctx context.Context, r cluster.Request, wa
 	// which follows the stop sequence.
 	var idle, busy []nodeSchedule
 	for _, job := range jobs {
-		for _, node := range nodesOfJob(view, job) {
+		for _, node := range clusterjobs.Nodes(view, job) {
 			if slices.Contains(job.Running, node.Identifier) {
 				busy = append(busy, nodeSchedule{job: job.Namespec, node: node})
 			} else {
@@ -75,12 +49,12 @@ func (s *supvisors) stopWithSchedules(ctx context.Context, r cluster.Request, wa
 		}
 	}
 	hasEnded, idleErr := s.endSchedules(ctx, idle, wait)
-	result, err := s.stopWithJobs(ctx, r, clusterJobs(s.deps.Owners, view, wanted))
+	result, err := s.stopWithJobs(ctx, r, clusterjobs.Leased(s.deps.Owners, view, wanted))
 	_, busyErr := s.endSchedules(ctx, busy, wait)
-	if (hasEnded || len(busy) > 0) && hasReason(err, cluster.NotRunning) {
+	if (hasEnded || len(busy) > 0) && faults.HasReason(err, cluster.NotRunning) {
 		result, err = true, nil
 	}
-	if scheduleErr := errors.Join(idleErr, busyErr); scheduleErr != nil && !hasReason(err, cluster.StillRunning) {
+	if scheduleErr := errors.Join(idleErr, busyErr); scheduleErr != nil && !faults.HasReason(err, cluster.StillRunning) {
 		return nil, scheduleErr
 	}
 	return result, err

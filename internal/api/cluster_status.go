@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -31,7 +33,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Result: rpc.Result{Kind: rpc.String, Doc: "the version", Type: ""},
 			Fn:     func(context.Context, rpc.Args) (any, error) { return apiVersion, nil },
 		},
-		state, alias("supvisors.getState", state),
+		state, param.Alias("supvisors.getState", state),
 		{
 			Name:   "supvisors.get_all_instances_state_modes",
 			Doc:    "Get state and modes as each instance sees them, sorted by identifier.",
@@ -108,7 +110,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Name:   "supvisors.get_application_info",
 			Doc:    "Get information about an application.",
 			Access: rpc.Read,
-			Params: []rpc.Param{applicationParam},
+			Params: []rpc.Param{param.Application},
 			Result: strct("its state", ApplicationInfo{}),
 			Fn:     s.getApplication,
 		},
@@ -116,7 +118,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Name:   "supvisors.get_application_rules",
 			Doc:    "Get the rules of an application.",
 			Access: rpc.Read,
-			Params: []rpc.Param{applicationParam},
+			Params: []rpc.Param{param.Application},
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "its rules", Type: ApplicationRules{}, Or: UnmanagedRules{}},
 			Fn:     s.getApplicationRules,
 		},
@@ -132,7 +134,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Name:   "supvisors.get_process_info",
 			Doc:    "Get information about a process or a group.",
 			Access: rpc.Read,
-			Params: []rpc.Param{namespecParam},
+			Params: []rpc.Param{param.Namespec},
 			Result: array("information about each", []ClusterProcessInfo(nil)),
 			Fn:     s.getProcess,
 		},
@@ -140,7 +142,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Name:   "supvisors.get_process_rules",
 			Doc:    "Get the rules of a process or a group.",
 			Access: rpc.Read,
-			Params: []rpc.Param{namespecParam},
+			Params: []rpc.Param{param.Namespec},
 			Result: array("the rules of each", []ProcessRules(nil)),
 			Fn:     s.getProcessRules,
 		},
@@ -178,7 +180,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Name:   "supvisors.get_local_process_info",
 			Doc:    "Get information about a process of this instance.",
 			Access: rpc.Read,
-			Params: []rpc.Param{namespecParam},
+			Params: []rpc.Param{param.Namespec},
 			Result: strct("information about it", LocalProcessInfo{}),
 			Fn:     s.getLocal,
 		},
@@ -196,11 +198,11 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Doc:    "Get what this instance knows about some processes of another one.",
 			Access: rpc.Read,
 			Params: []rpc.Param{localIdentifierParam, {
-				Name:     namespecParam.Name,
+				Name:     param.Namespec.Name,
 				Kind:     rpc.String,
 				Optional: true,
 				Default:  "",
-				Doc:      namespecParam.Doc + "; all processes if empty",
+				Doc:      param.Namespec.Doc + "; all processes if empty",
 			}},
 			Result: array("information about each", []InnerProcessInfo(nil)),
 			Fn:     s.getInner,
@@ -374,7 +376,7 @@ func (s *supvisors) processes(namespec string) ([]*cluster.ProcessView, error) {
 	if err != nil {
 		return nil, err
 	}
-	return findProcesses(v, expandAppName(v, namespec))
+	return findProcesses(v, listing.ExpandAppName(v, namespec))
 }
 
 func (s *supvisors) getAllApplications(context.Context, rpc.Args) (any, error) {
@@ -479,10 +481,10 @@ func (s *supvisors) currentLocalInfo(p *cluster.ProcessView, info *cluster.Proce
 func (s *supvisors) getAllLocal(context.Context, rpc.Args) (any, error) {
 	v := s.node.View()
 	infos := []LocalProcessInfo{}
-	standby := localStandbyJobs(v)
+	standby := listing.LocalStandbyJobs(v)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
-			if info := p.At(v.Self.Identifier); info != nil && !standby.hides(p.Namespec, info.State) {
+			if info := p.At(v.Self.Identifier); info != nil && !standby.Hides(p.Namespec, info.State) {
 				infos = append(infos, s.currentLocalInfo(p, info))
 			}
 		}
@@ -506,10 +508,10 @@ func (s *supvisors) getAllInner(_ context.Context, args rpc.Args) (any, error) {
 	infos := []InnerProcessInfo{}
 	view := s.node.View()
 	for _, n := range list {
-		standby := findStandbyJobs(view, n)
+		standby := listing.FindStandbyJobs(view, n)
 		for _, app := range view.Applications {
 			for _, p := range app.Processes {
-				if info := p.At(n.Identifier); info != nil && !standby.hides(p.Namespec, info.State) {
+				if info := p.At(n.Identifier); info != nil && !standby.Hides(p.Namespec, info.State) {
 					infos = append(infos, s.innerInfo(n, p, info))
 				}
 			}
@@ -527,7 +529,7 @@ func (s *supvisors) getInner(ctx context.Context, args rpc.Args) (any, error) {
 		return nil, err
 	}
 	view := s.node.View()
-	name := expandAppName(view, args.String(1))
+	name := listing.ExpandAppName(view, args.String(1))
 	procs, err := findProcesses(view, name)
 	if err != nil {
 		return nil, err

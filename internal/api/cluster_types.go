@@ -1,13 +1,11 @@
 package api
 
 import (
-	"math"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
-	"github.com/supvisors/supvisors/internal/lib/timespec"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -101,17 +99,14 @@ func (s *supvisors) instanceInfo(n *cluster.InstanceView) InstanceInfo {
 		Loading:       n.Load,
 		Failure:       n.Failure,
 		RemoteCounter: n.Tick.Counter,
-		RemoteTime:    clampSeconds(n.Tick.Wall),
+		RemoteTime:    listing.ClampSeconds(n.Tick.Wall),
 		RemoteMono:    n.Tick.Mono,
 		LocalCounter:  n.LocalTick.Counter,
-		LocalTime:     clampSeconds(node.Wall(n.TickAt)),
+		LocalTime:     listing.ClampSeconds(node.Wall(n.TickAt)),
 		LocalMono:     s.node.Clock().Mono(n.TickAt),
 		Reason:        n.DownReason.Clause(),
 	}
 }
-
-// clampSeconds limits a timestamp to the 32-bit integer range of XML-RPC, as Supervisor does.
-func clampSeconds(seconds float64) int { return int(min(seconds, math.MaxInt32)) }
 
 // NetworkInfo is the result of supvisors.get_network_info.
 type NetworkInfo struct {
@@ -318,11 +313,11 @@ func localInfo(p *cluster.ProcessInfo, wall, mono float64) LocalProcessInfo {
 		Group:        p.Group,
 		State:        int(p.State),
 		StateName:    p.State.String(),
-		Start:        clampSeconds(p.Start),
-		Stop:         clampSeconds(p.Stop),
-		Now:          clampSeconds(wall),
+		Start:        listing.ClampSeconds(p.Start),
+		Stop:         listing.ClampSeconds(p.Stop),
+		Now:          listing.ClampSeconds(wall),
 		PID:          p.PID,
-		Description:  describe(p, wall),
+		Description:  listing.Description(p, wall),
 		SpawnErr:     p.SpawnErr,
 		Expected:     p.Expected,
 		StartMono:    p.StartMono,
@@ -337,19 +332,6 @@ func localInfo(p *cluster.ProcessInfo, wall, mono float64) LocalProcessInfo {
 		HasStdout:    p.HasStdout,
 		HasStderr:    p.HasStderr,
 	}
-}
-
-// describe returns the description that Supervisor shows in its status output, for a process on any node.
-func describe(p *cluster.ProcessInfo, wall float64) string {
-	info := process.Info{
-		State:    p.State,
-		PID:      p.PID,
-		Start:    timespec.FromUnix(p.Start),
-		Stop:     timespec.FromUnix(p.Stop),
-		SpawnErr: p.SpawnErr,
-		NextRun:  timespec.FromUnix(p.NextRun),
-	}
-	return info.Description(timespec.FromUnix(wall), time.Local)
 }
 
 // InnerProcessInfo describes a process on one node in the result of supvisors.get_inner_process_info.

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -47,7 +48,7 @@ func DataHandler(deps Deps, hooks DataHooks) http.Handler {
 			s.serve()
 		case r.Method == http.MethodPost && s.verb == "saved":
 			if err := s.confirmSave(); err != nil {
-				s.fail(RedactedFault(asFault(err)))
+				s.fail(faults.Redacted(faults.From(err)))
 			}
 		default:
 			w.Header().Set("Allow", "POST, PUT")
@@ -84,14 +85,14 @@ func (s *dataStream) serve() {
 	}
 	if errors.Is(err, ErrUnknownDataResult) && !s.isUploading.Load() {
 		// If a response has neither a result nor a fault, clients of every release report the result as unknown.
-		text := RedactedFault(err).Text
+		text := faults.Redacted(err).Text
 		s.record(text, false)
 		s.sendEvent(ops.DataEvent{Message: text})
 		_ = http.NewResponseController(s.w).Flush() // An error means that the client has disconnected.
 		AbortResponse(s.w)
 	}
 	if err != nil {
-		s.fail(RedactedFault(asFault(err)))
+		s.fail(faults.Redacted(faults.From(err)))
 		return
 	}
 	s.record("ok", false)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -12,7 +13,7 @@ import (
 // Unless the job runs on all nodes, a later run on another node supersedes a failure.
 // A run that hangs counts as failed.
 func HasFailedRun(job *cluster.ProgramView) bool {
-	return slices.ContainsFunc(listedReplicas(job), func(r cluster.ReplicaView) bool {
+	return slices.ContainsFunc(listing.Replicas(job), func(r cluster.ReplicaView) bool {
 		o := doctor.OutcomeAt(r.Info)
 		return !r.IsStopped && (o.IsStalled || o.Result == process.RunFailed && r.Info.State.IsStopped())
 	})

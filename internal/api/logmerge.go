@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -23,7 +24,7 @@ import (
 
 // nodeLines reads the stream of log lines from one node.
 type nodeLines struct {
-	target
+	topology.Target
 	scan *bufio.Scanner
 	// next is the current line. It is nil at the end of the stream, and at the separator between existing and
 	// live lines.
@@ -39,11 +40,11 @@ type nodeLines struct {
 }
 
 // A connectFunc opens the log stream of a node.
-type connectFunc func(target) (*nodeLines, error)
+type connectFunc func(topology.Target) (*nodeLines, error)
 
 // writeMerged writes the log lines of several nodes, merged by time. It opens one stream for each node, and
 // writes a notice for each node that it cannot read.
-func (s *logStream) writeMerged(ctx context.Context, targets []target, query url.Values, q output.Query) error {
+func (s *logStream) writeMerged(ctx context.Context, targets []topology.Target, query url.Values, q output.Query) error {
 	// The streams must outlive ctx, because the local node sends its last lines after ctx is canceled.
 	open, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
@@ -56,7 +57,7 @@ func (s *logStream) writeMerged(ctx context.Context, targets []target, query url
 	if s.follows {
 		query.Set("follow", "true")
 	}
-	connect := func(t target) (*nodeLines, error) { return s.openNodeLines(ctx, open, t, query, q) }
+	connect := func(t topology.Target) (*nodeLines, error) { return s.openNodeLines(ctx, open, t, query, q) }
 	all := make([]*nodeLines, len(targets))
 	failures := make([]error, len(targets))
 	var requests sync.WaitGroup
@@ -69,7 +70,7 @@ func (s *logStream) writeMerged(ctx context.Context, targets []target, query url
 		return rejection
 	}
 	for i, t := range targets {
-		if err := s.reportUnread(t.name, failures[i]); err != nil {
+		if err := s.reportUnread(t.Name, failures[i]); err != nil {
 			return err
 		}
 	}
@@ -114,14 +115,16 @@ func (s *logStream) reportUnread(nick string, failure error) error {
 }
 
 // openNodeLines opens the log stream of one node. The stream is closed when the context open is canceled.
-func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url.Values, q output.Query) (*nodeLines, error) {
-	if t.problem != "" {
-		return nil, errors.New(t.problem)
+func (s *logStream) openNodeLines(
+	ctx, open context.Context, t topology.Target, query url.Values, q output.Query,
+) (*nodeLines, error) {
+	if t.Problem != "" {
+		return nil, errors.New(t.Problem)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	n := &nodeLines{target: t}
+	n := &nodeLines{Target: t}
 	var body io.ReadCloser
-	if t.identifier == "" {
+	if t.Identifier == "" {
 		r, w := io.Pipe()
 		local := &logStream{
 			operations: s.operations,
@@ -143,9 +146,9 @@ func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url
 			cancel(nil)
 			return nil, err
 		}
-		s.unread.Delete(t.name)
+		s.unread.Delete(t.Name)
 		n.began = parseResumeTime(resp.Header)
-		s.positions.begin(t.name, startOf(q, n.began))
+		s.positions.begin(t.Name, startOf(q, n.began))
 		body, n.resume = resp.Body, func() string { return parseResumeTime(resp.Trailer) }
 	}
 	stop := context.AfterFunc(open, func() { body.Close() })
@@ -162,14 +165,14 @@ func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url
 }
 
 // requestLines asks a peer for its log lines, from its resume time on if it has one.
-func (s *logStream) requestLines(ctx context.Context, peer target, query url.Values) (*http.Response, error) {
-	since := s.positions.resume(peer.name)
+func (s *logStream) requestLines(ctx context.Context, peer topology.Target, query url.Values) (*http.Response, error) {
+	since := s.positions.resume(peer.Name)
 	if since != "" {
 		query = maps.Clone(query)
 		query.Set("since", since)
 		query.Del("n")
 	}
-	resp, err := s.cluster.Request(ctx, http.MethodGet, peer.identifier, PeerLogsPath+"?"+query.Encode(), nil)
+	resp, err := s.cluster.Request(ctx, http.MethodGet, peer.Identifier, PeerLogsPath+"?"+query.Encode(), nil)
 	if err != nil || resp.StatusCode == http.StatusOK {
 		return resp, err
 	}
@@ -230,7 +233,7 @@ func (s *logStream) merge(all []*nodeLines, limit int) error {
 		first.read()
 	}
 	for _, n := range all {
-		if err := s.reportUnread(n.name, n.scan.Err()); err != nil {
+		if err := s.reportUnread(n.Name, n.scan.Err()); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 )
 
@@ -32,7 +33,7 @@ func (s *logStream) followNodes(ctx context.Context, open []*nodeLines, start st
 		}()
 	}
 	for _, n := range open {
-		follow(n.name, func() error { return s.copyLines(ctx, n, connect) })
+		follow(n.Name, func() error { return s.copyLines(ctx, n, connect) })
 	}
 	check := time.NewTicker(nodeCheckInterval)
 	defer check.Stop()
@@ -45,8 +46,8 @@ func (s *logStream) followNodes(ctx context.Context, open []*nodeLines, start st
 			delete(followed, r.node)
 		case <-check.C:
 			for _, t := range s.reachablePeers(s.nodes...) {
-				if !followed[t.name] && ctx.Err() == nil {
-					follow(t.name, func() error { return s.rejoin(ctx, t, start, connect) })
+				if !followed[t.Name] && ctx.Err() == nil {
+					follow(t.Name, func() error { return s.rejoin(ctx, t, start, connect) })
 				}
 			}
 		}
@@ -55,27 +56,27 @@ func (s *logStream) followNodes(ctx context.Context, open []*nodeLines, start st
 }
 
 // reachablePeers returns the other nodes that the names select and that are not known to be down.
-func (s *logStream) reachablePeers(names ...any) (peers []target) {
+func (s *logStream) reachablePeers(names ...any) (peers []topology.Target) {
 	for _, name := range names {
-		targets, _ := s.resolveTargets([]any{name}) // A node that was removed from the cluster is not reachable.
+		targets, _ := s.operations.nodes.ResolveTargets([]any{name}) // A node that was removed from the cluster is not reachable.
 		peers = append(peers, targets...)
 	}
-	return slices.DeleteFunc(peers, func(t target) bool { return t.identifier == "" || t.problem != "" })
+	return slices.DeleteFunc(peers, func(t topology.Target) bool { return t.Identifier == "" || t.Problem != "" })
 }
 
 // rejoin forwards the lines of a node that has returned or joined, beginning with those that the client has missed.
-func (s *logStream) rejoin(ctx context.Context, t target, start string, connect connectFunc) error {
-	s.positions.begin(t.name, start)
+func (s *logStream) rejoin(ctx context.Context, t topology.Target, start string, connect connectFunc) error {
+	s.positions.begin(t.Name, start)
 	n, err := connect(t)
 	if err != nil {
-		return s.reportUnread(t.name, err)
+		return s.reportUnread(t.Name, err)
 	}
 	return s.copyLines(ctx, n, connect)
 }
 
 // cancelWhenLost cancels the request to a peer once the cluster has lost that peer, because a host without power
 // never closes its connections.
-func (s *logStream) cancelWhenLost(request context.Context, cancel context.CancelCauseFunc, peer target) {
+func (s *logStream) cancelWhenLost(request context.Context, cancel context.CancelCauseFunc, peer topology.Target) {
 	check := time.NewTicker(nodeCheckInterval)
 	defer check.Stop()
 	for {
@@ -83,7 +84,7 @@ func (s *logStream) cancelWhenLost(request context.Context, cancel context.Cance
 		case <-request.Done():
 			return
 		case <-check.C:
-			if len(s.reachablePeers(peer.identifier)) == 0 {
+			if len(s.reachablePeers(peer.Identifier)) == 0 {
 				cancel(errors.New("it does not respond"))
 			}
 		}
@@ -93,11 +94,11 @@ func (s *logStream) cancelWhenLost(request context.Context, cancel context.Cance
 // copyLines forwards the live log lines of a node. If the node ends the stream with a resume time, as it does
 // in an upgrade, copyLines reconnects.
 func (s *logStream) copyLines(ctx context.Context, n *nodeLines, connect connectFunc) error {
-	t := n.target
+	t := n.Target
 	for {
 		for ; !n.isDone; n.read() {
 			if len(n.scan.Bytes()) == 0 { // This is the separator between existing and live lines.
-				s.positions.advance(t.name, n.began)
+				s.positions.advance(t.Name, n.began)
 			}
 			if n.next == nil {
 				continue
@@ -107,18 +108,18 @@ func (s *logStream) copyLines(ctx context.Context, n *nodeLines, connect connect
 			}
 		}
 		since := n.resume()
-		s.positions.advance(t.name, since)
+		s.positions.advance(t.Name, since)
 		n.close()
 		if ctx.Err() != nil {
 			return nil
 		}
 		if since == "" {
-			return s.write(&output.Line{Node: t.name, Text: "(the log stream of this node has ended)"})
+			return s.write(&output.Line{Node: t.Name, Text: "(the log stream of this node has ended)"})
 		}
 		var err error
 		n, err = connect(t)
 		if err != nil {
-			return s.reportUnread(t.name, err)
+			return s.reportUnread(t.Name, err)
 		}
 	}
 }

@@ -13,6 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
@@ -42,12 +45,12 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 			err = s.parseStreamOptions(query)
 		}
 		if err != nil {
-			writeHTTPFault(w, asFault(err))
+			writeHTTPFault(w, faults.From(err))
 			return
 		}
 		targets, q, err := s.parseQuery(r.Context(), query)
 		if err != nil {
-			writeHTTPFault(w, o.addGroupHint(r.Context(), asFault(err)))
+			writeHTTPFault(w, o.addGroupHint(r.Context(), faults.From(err)))
 			return
 		}
 		kind := "text/plain; charset=utf-8"
@@ -166,7 +169,7 @@ func (s *logStream) parseStreamOptions(query url.Values) error {
 
 // parseQuery parses the query parameters as options of ops.logs, and checks that the caller may access the
 // named processes.
-func (s *logStream) parseQuery(ctx context.Context, query url.Values) (targets []target, q output.Query, err error) {
+func (s *logStream) parseQuery(ctx context.Context, query url.Values) (targets []topology.Target, q output.Query, err error) {
 	members := rpc.Map{}
 	for name, values := range query {
 		members = append(members, rpc.Member{Name: name, Value: values[0]})
@@ -182,7 +185,7 @@ func (s *logStream) parseQuery(ctx context.Context, query url.Values) (targets [
 			return nil, q, err
 		}
 	}
-	s.nodes = optionValue[[]any](a, nodesMember.Name)
+	s.nodes = param.Option[[]any](a, nodesMember.Name)
 	initial := s.initialNodes()
 	options := a.Struct(0)
 	options[slices.IndexFunc(options, func(m rpc.Member) bool { return m.Name == nodesMember.Name })].Value = initial
@@ -191,7 +194,7 @@ func (s *logStream) parseQuery(ctx context.Context, query url.Values) (targets [
 		return nil, q, err
 	}
 	if len(initial) > 0 {
-		targets, err = s.resolveTargets(initial)
+		targets, err = s.operations.nodes.ResolveTargets(initial)
 		if err != nil {
 			return nil, q, err
 		}

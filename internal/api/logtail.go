@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 	"github.com/supvisors/supvisors/internal/process"
@@ -53,7 +54,7 @@ func LogTail(deps Deps) http.Handler {
 		}
 		ns := process.ParseNamespec(name)
 		if !caller.From(r.Context()).MayAccess(ns.String()) {
-			http.Error(w, rpc.AsFault(outOfScopeFault(name)).Text, http.StatusForbidden)
+			http.Error(w, rpc.AsFault(faults.OutOfScope(name)).Text, http.StatusForbidden)
 			return
 		}
 		path, err := deps.Supervisor.LogPath(ns, c)

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -17,14 +19,6 @@ import (
 // This file lets methods take the name of an app or of a replicated program in place of a process name.
 // [cluster.View.NamesApp] decides which names are those of apps.
 
-// expandAppName returns "name:*" for the name of an app, and any other name unchanged.
-func expandAppName(view *cluster.View, name string) string {
-	if view.NamesApp(name) {
-		return name + ":*"
-	}
-	return name
-}
-
 // memberNames returns the names of the replicas that the name of an app or a program stands for, as far as the caller
 // may access them. It returns nil for any other name.
 func memberNames(view *cluster.View, client caller.Caller, name string) (names []string) {
@@ -33,7 +27,7 @@ func memberNames(view *cluster.View, client caller.Caller, name string) (names [
 		if !isApp && (p.Name != ns || view.Process(ns) != nil) {
 			continue
 		}
-		replicas, _ := visibleReplicas(client, p)
+		replicas, _ := listing.VisibleReplicas(client, p)
 		for _, r := range replicas {
 			names = append(names, r.Name.String())
 		}
@@ -57,7 +51,7 @@ func (o *operations) withMemberNames(m *rpc.Method, serve handlerFunc) handlerFu
 		return o.withProgramName(serve)
 	}
 	at := slices.IndexFunc(m.Params, func(p rpc.Param) bool {
-		return p.Name == nameParam.Name || p.Name == namespecParam.Name
+		return p.Name == nameParam.Name || p.Name == param.Namespec.Name
 	})
 	return func(ctx context.Context, a rpc.Args) (any, error) {
 		members := memberNames(o.scheduler.View(), caller.From(ctx), a.String(at))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -28,9 +29,9 @@ func (o *operations) withFormerNames(m rpc.Method) rpc.Method {
 // expandFormerNames returns the options of a call with each former name replaced by patterns, which every node accepts.
 func (o *operations) expandFormerNames(ctx context.Context, a rpc.Args) rpc.Map {
 	names := []any{}
-	for _, value := range optionValue[[]any](a, namesMember.Name) {
-		name, isExclusion := strings.CutPrefix(asText(value), "!")
-		if !o.isFormerName(ctx, name, optionValue[[]any](a, nodesMember.Name)) {
+	for _, value := range param.Option[[]any](a, namesMember.Name) {
+		name, isExclusion := strings.CutPrefix(param.Text(value), "!")
+		if !o.isFormerName(ctx, name, param.Option[[]any](a, nodesMember.Name)) {
 			names = append(names, value)
 			continue
 		}
@@ -59,10 +60,10 @@ func (o *operations) isFormerName(ctx context.Context, name string, nodes []any)
 	case len(nodes) == 0, o.inCluster(name):
 		return false
 	}
-	targets, _ := o.resolveTargets(nodes) // The method itself reports an unknown node.
+	targets, _ := o.nodes.ResolveTargets(nodes) // The method itself reports an unknown node.
 	// A request for no lines reads no file, and fails if the node does not know the name.
 	options := rpc.Map{{Name: namesMember.Name, Value: []any{name}}, {Name: "n", Value: 0}}
-	return slices.ContainsFunc(o.callNodes(ctx, targets, "ops.logs", options),
+	return slices.ContainsFunc(o.nodes.CallNodes(ctx, targets, "ops.logs", options),
 		func(response ops.NodeAnswer) bool { return response.Error == "" })
 }
 

@@ -2,12 +2,16 @@ package api
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/config"
@@ -107,12 +111,13 @@ func opsMethods(deps Deps) []rpc.Method {
 				Optional: true,
 				Doc:      "the absolute path of the new binary; by default, the path from which the daemon was started",
 			}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				if err := deps.Upgrade(ctx, a.String(0)); err != nil {
-					return nil, err
+				err := deps.Upgrade(ctx, a.String(0))
+				if refusal, ok := errors.AsType[*UpgradeError](err); ok {
+					return nil, rpc.NewFault(upgradeFaults[refusal.Kind], refusal.Text)
 				}
-				return true, nil
+				return true, err
 			},
 		},
 	}...)
@@ -121,8 +126,7 @@ func opsMethods(deps Deps) []rpc.Method {
 // operations implements most ops.* methods, such as history, logs and diagnosis. It also wraps every method
 // with the permission checks. Most fields are copied from Deps, where they are documented.
 type operations struct {
-	topology
-
+	nodes          *topology.Router
 	sup            *supervisor.Supervisor
 	cluster        Cluster // cluster is nil for a standalone daemon.
 	scheduler      Scheduler
@@ -160,8 +164,7 @@ type operations struct {
 }
 
 func newOperations(deps Deps) *operations {
-	return &operations{
-		topology:        newTopology(deps),
+	o := &operations{
 		sup:             deps.Supervisor,
 		cluster:         deps.Cluster,
 		scheduler:       deps.Scheduler,
@@ -191,6 +194,22 @@ func newOperations(deps Deps) *operations {
 
 		configReviewSlot: make(chan struct{}, 1),
 	}
+	o.nodes = &topology.Router{
+		Topology:  newTopology(deps),
+		Cluster:   deps.Cluster,
+		Scheduler: deps.Scheduler,
+		CallLocal: func(ctx context.Context, method string, args []any) (any, error) {
+			return o.table.Call(ctx, method, args)
+		},
+	}
+	return o
+}
+
+func newTopology(deps Deps) topology.Topology {
+	if deps.IsClustered {
+		return topology.Clustered(deps.Cluster)
+	}
+	return topology.Standalone(deps.History)
 }
 
 // methods returns the ops.* methods that operations implements, except for those that drain nodes.
@@ -263,7 +282,7 @@ func updateMethods(deps Deps) []rpc.Method {
 				// The update must survive a client disconnect, so that the processes it stops are started
 				// again.
 				if name := a.String(0); !a.Bool(1) {
-					return []ops.ProcessResult{}, withSubject(name,
+					return []ops.ProcessResult{}, faults.WithSubject(name,
 						deps.Supervisor.UpdateGroup(rpc.Whole(ctx), name, func() {}))
 				}
 				list, err := deps.Supervisor.RollGroup(ctx, rpc.Whole(ctx), a.String(0))

@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -29,7 +32,7 @@ var managedAppsMember = rpc.Param{
 
 // applicationNames returns the value of applicationsMember. It accepts "shop:*" for "shop".
 func applicationNames(a rpc.Args) []string {
-	names := optionTexts(a, applicationsMember.Name)
+	names := param.OptionTexts(a, applicationsMember.Name)
 	for i, name := range names {
 		names[i] = strings.TrimSuffix(name, ":*")
 	}
@@ -41,7 +44,7 @@ func (o *operations) appsMethod() rpc.Method {
 		Name:   appsMethod,
 		Doc:    "List the applications with replicas and the named managed applications, with their desired and actual state.",
 		Access: rpc.Read,
-		Params: optionsParam(applicationsMember, historyMember, managedAppsMember),
+		Params: param.Options(applicationsMember, historyMember, managedAppsMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the applications, sorted by name", Type: []ops.App(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			view, err := o.awaitReplicaView(ctx)
@@ -49,7 +52,7 @@ func (o *operations) appsMethod() rpc.Method {
 				return nil, err
 			}
 			client, names := caller.From(ctx), applicationNames(a)
-			if len(names) == 0 && optionValue[bool](a, managedAppsMember.Name) {
+			if len(names) == 0 && param.Option[bool](a, managedAppsMember.Name) {
 				names = visibleApplications(view, client)
 			}
 			apps, err := listApps(view, o.listCallerProblems(ctx), client, names)
@@ -58,7 +61,7 @@ func (o *operations) appsMethod() rpc.Method {
 			}
 			o.describeVersions(apps)
 			o.describeData(ctx, apps)
-			o.domains.addTo(ctx, apps, view, optionValue[bool](a, historyMember.Name))
+			o.domains.addTo(ctx, apps, view, param.Option[bool](a, historyMember.Name))
 			return apps, nil
 		},
 	}
@@ -113,7 +116,7 @@ func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error
 func listApps(view *cluster.View, list doctor.List, client caller.Caller, names []string) ([]ops.App, error) {
 	isNamed := len(names) > 0
 	if !isNamed {
-		names = replicatedApplications(view)
+		names = listing.ReplicatedApplications(view)
 	} else if slices.ContainsFunc(names, func(name string) bool { return len(view.ManagedProcessesOf(name)) > 0 }) {
 		view = view.WithVerdicts()
 	}
@@ -131,7 +134,7 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 			app.Programs = []ops.AppProgram{}
 			apps = append(apps, app)
 		case !client.MayAccessAll(name):
-			return nil, outOfScopeFault(name)
+			return nil, faults.OutOfScope(name)
 		default:
 			return nil, rpc.NewFault(rpc.BadName, name+" is not an application with replicas or rules")
 		}
@@ -139,24 +142,16 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 	return apps, nil
 }
 
-// replicatedApplications returns the sorted names of the applications that have a program with replicas.
-func replicatedApplications(view *cluster.View) (names []string) {
-	for _, p := range view.Programs {
-		names = append(names, p.Name.Group)
-	}
-	return slices.Compact(names)
-}
-
 // visibleApplications returns the names of the applications in which the caller may see a replicated program or a
 // managed process. A name may appear several times.
 func visibleApplications(view *cluster.View, client caller.Caller) (names []string) {
 	for _, p := range view.Programs {
-		if _, isVisible := visibleReplicas(client, p); isVisible {
+		if _, isVisible := listing.VisibleReplicas(client, p); isVisible {
 			names = append(names, p.Name.Group)
 		}
 	}
 	for _, app := range view.Applications {
-		if len(visibleManaged(view, client, app.Name)) > 0 {
+		if len(listing.VisibleManaged(view, client, app.Name)) > 0 {
 			names = append(names, app.Name)
 		}
 	}
@@ -168,7 +163,7 @@ func newApp(name string, programs []*cluster.ProgramView, list doctor.List, clie
 	app := ops.App{Name: name, Unknown: list.Unknown}
 	var visible []*cluster.ProgramView
 	for _, p := range programs {
-		replicas, isVisible := visibleReplicas(client, p)
+		replicas, isVisible := listing.VisibleReplicas(client, p)
 		if !isVisible {
 			continue
 		}
@@ -177,7 +172,7 @@ func newApp(name string, programs []*cluster.ProgramView, list doctor.List, clie
 		for _, r := range replicas {
 			program.Replicas = append(program.Replicas, newAppReplica(p, r))
 		}
-		program.NextRun = nextRun(replicas)
+		program.NextRun = listing.NextRun(replicas)
 		if !p.Definition.IsRetired {
 			app.Version = max(app.Version, p.Definition.Version)
 		}
@@ -190,25 +185,15 @@ func newApp(name string, programs []*cluster.ProgramView, list doctor.List, clie
 	problems := list.OfApp(name)
 	health := doctor.JudgeApp(visible, problems)
 	app.Health, app.State = string(health), health.State()
-	app.Problems = newProblems(problems)
+	app.Problems = listing.Problems(problems)
 	return app
-}
-
-// nextRun returns the Unix time at which the first of the replicas runs on its schedule, or 0 if none will.
-func nextRun(replicas []cluster.ReplicaView) (next int64) {
-	for _, r := range replicas {
-		if r.Info != nil && r.Info.NextRun != 0 && (next == 0 || int64(r.Info.NextRun) < next) {
-			next = int64(r.Info.NextRun)
-		}
-	}
-	return next
 }
 
 func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) ops.AppReplica {
 	replica := ops.AppReplica{
 		Name:    r.Name.Process,
 		Node:    r.Nick,
-		State:   replicaState(r),
+		State:   listing.ReplicaState(r),
 		Version: p.Definition.Version,
 		Reason:  r.Reason,
 		IsSpare: r.IsSpare,

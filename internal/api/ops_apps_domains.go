@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -60,7 +61,7 @@ func (s domainSources) describeFailingPaths(
 	describe := s.traffic.Recent(ctx, nil)
 	for _, p := range programs {
 		traffic := describe(p.Name)
-		lines = append(lines, traffic.FailingPathLines(p.Name.String(), newProblems(problems))...)
+		lines = append(lines, traffic.FailingPathLines(p.Name.String(), listing.Problems(problems))...)
 	}
 	return lines
 }

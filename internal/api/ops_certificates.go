@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/apps/ingress/acme"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
@@ -36,7 +37,7 @@ func certificateMethods(certificates Certificates) []rpc.Method {
 		Name:   "ops.await_certificates",
 		Doc:    "Wait up to 30 seconds until each domain of an app has a certificate or a failed order.",
 		Access: rpc.Read,
-		Params: []rpc.Param{applicationParam},
+		Params: []rpc.Param{param.Application},
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the domains of the app, if any", Type: ops.AppDomains{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			ctx, cancel := context.WithTimeout(ctx, certificateWait)

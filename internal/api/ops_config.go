@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -55,7 +56,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 			Doc: "Return the section of a program as it is written in its file. " +
 				"Only a caller that may edit it sees its secrets.",
 			Access: rpc.Read,
-			Params: []rpc.Param{programParam},
+			Params: []rpc.Param{param.Program},
 			Result: rpc.Result{
 				Kind: rpc.Struct,
 				Doc:  "the text with file and line, its version, and why the caller cannot change it",
@@ -67,7 +68,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 			Name:   "ops.config_check",
 			Doc:    "Validate a change to a program and return its plan, without writing anything. It needs edit_programs.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{programParam, action, version, text},
+			Params: []rpc.Param{param.Program, action, version, text},
 			Result: rpc.Result{
 				Kind: rpc.Struct,
 				Doc:  "the section before and after, the findings of check, and the steps of plan",
@@ -86,7 +87,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 			Name:   "ops.config_write",
 			Doc:    "Replace or add the section of a program, and update its group. It needs edit_programs.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{programParam, version, text},
+			Params: []rpc.Param{param.Program, version, text},
 			Result: steps,
 			Fn:     apply(edit.Write),
 		},
@@ -94,7 +95,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 			Name:   "ops.config_remove",
 			Doc:    "Remove the section of a program, and update its group. It needs edit_programs.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{programParam, version},
+			Params: []rpc.Param{param.Program, version},
 			Result: steps,
 			Fn:     apply(edit.Remove),
 		},
@@ -102,7 +103,7 @@ func configMethods(e *edit.Editor) []rpc.Method {
 			Name:   "ops.config_undo",
 			Doc:    "Undo the last change of a program, and update its group. It needs edit_programs.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{programParam, version},
+			Params: []rpc.Param{param.Program, version},
 			Result: steps,
 			Fn:     apply(edit.Undo),
 		},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -61,18 +62,18 @@ func controlMethods(o *operations) []rpc.Method {
 		s.method(ops.Stop, "Stop processes wherever they run, as supervisorctl does."),
 		s.method(ops.Restart, "Restart processes wherever they run. A program or an app restarts replica by replica.",
 			rpc.Param{Name: "rolling", Kind: rpc.Boolean, Doc: "one process at a time, until the first failure"},
-			forceSpareMember),
+			param.ForceSpare),
 		{
 			Name:   ops.ProgressMethod,
 			Doc:    "Wait briefly for the next events of a start, stop or restart that is still running.",
 			Access: rpc.Read,
-			Params: optionsParam(operationIDMember,
+			Params: param.Options(operationIDMember,
 				rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "the number of events to skip"}),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the events", Type: []ops.Event(nil)},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				ctx, cancel := context.WithTimeout(ctx, progressTimeout)
 				defer cancel()
-				return s.progress.Await(ctx, optionValue[string](a, "id"), optionValue[int](a, "seen")), nil
+				return s.progress.Await(ctx, param.Option[string](a, "id"), param.Option[int](a, "seen")), nil
 			},
 		},
 	}
@@ -85,7 +86,7 @@ func (s *controlService) method(verb ops.Verb, doc string, more ...rpc.Param) rp
 		Name:   verb.Method(),
 		Doc:    doc + " The operation needs the role operate, and continues if the client disconnects.",
 		Access: rpc.Read, // See ops.Traits.Delegates.
-		Params: optionsParam(append([]rpc.Param{
+		Params: param.Options(append([]rpc.Param{
 			{Name: "names", Kind: rpc.Array, Doc: "processes, programs, apps, patterns, group:* or all"},
 			{Name: "typed", Kind: rpc.Array, Doc: "the user's own words, if names was derived from them"},
 			nodesMember,
@@ -132,10 +133,10 @@ func (s *controlService) parseRequest(a rpc.Args) (r ops.Request, err error) {
 	case len(r.Nodes) == 0:
 		return r, nil
 	}
-	targets, err := s.daemon.resolveTargets(optionValue[[]any](a, nodesMember.Name))
+	targets, err := s.daemon.nodes.ResolveTargets(param.Option[[]any](a, nodesMember.Name))
 	r.Nodes = nil
 	for _, t := range targets {
-		r.Nodes = append(r.Nodes, t.name)
+		r.Nodes = append(r.Nodes, t.Name)
 	}
 	return r, err
 }

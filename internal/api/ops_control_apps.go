@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -28,9 +29,9 @@ func withAppOperation(o *operations, m rpc.Method, next handlerFunc) handlerFunc
 	}
 	runner := NewRunner((&controlService{daemon: o}).call)
 	return func(ctx context.Context, a rpc.Args) (any, error) {
-		name, view := cmp.Or(stringArg(&m, a, "name"), stringArg(&m, a, namespecParam.Name)), o.scheduler.View()
+		name, view := cmp.Or(stringArg(&m, a, "name"), stringArg(&m, a, param.Namespec.Name)), o.scheduler.View()
 		isApp := view.NamesApp(name) && len(listReplicatedPrograms(view, caller.From(ctx), []string{name})) > 0
-		if !isApp || name == "all" || stringArg(&m, a, argsParam.Name) != "" {
+		if !isApp || name == "all" || stringArg(&m, a, param.ExtraArgs.Name) != "" {
 			return next(ctx, a)
 		}
 		report, err := runner.Complete(ctx, verb, ops.Request{Names: []string{name + ":*"}, Typed: []string{name}})

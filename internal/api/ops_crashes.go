@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
@@ -30,7 +31,7 @@ func (o *operations) crashMethods() []rpc.Method {
 			Name:   "ops.crashes",
 			Doc:    "Return the crashes of processes, newest first: the last 10 of each.",
 			Access: rpc.Read,
-			Params: optionsParam(namesMember),
+			Params: param.Options(namesMember),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the crash reports", Type: []crash.Report(nil)},
 			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.listCrashReports(ctx, a) },
 		}, newestFirst)),

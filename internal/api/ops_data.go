@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
@@ -37,10 +38,10 @@ func (o *operations) dataMethods() []rpc.Method {
 		Doc: "List the node, the size and the copies of the data of apps. " +
 			"The REST routes below /ops/data/NAME save, move and restore it.",
 		Access: rpc.Act,
-		Params: optionsParam(rpc.Param{Name: "app", Kind: rpc.String, Doc: "the name of an app; by default, all"}),
+		Params: param.Options(rpc.Param{Name: "app", Kind: rpc.String, Doc: "the name of an app; by default, all"}),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the data of each app, on each node that runs it", Type: []ops.Data(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			return o.listData(ctx, optionValue[string](a, "app"))
+			return o.listData(ctx, param.Option[string](a, "app"))
 		},
 	}}
 }

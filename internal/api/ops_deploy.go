@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -26,18 +27,18 @@ func deployMethods(r Rollouts) []rpc.Method {
 				"If the earlier version fails, the nodes return to the version in use.",
 			Access: rpc.Act,
 			Params: append([]rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of an app or a release"}},
-				optionsParam(append(rolloutMembers(0), number, force)...)...),
+				param.Options(append(rolloutMembers(0), number, force)...)...),
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				o, err := parseRolloutOptions(a[1:], 0)
 				if err != nil {
 					return nil, err
 				}
-				version := optionValue[int](a[1:], number.Name)
+				version := param.Option[int](a[1:], number.Name)
 				if version < 0 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "the version number cannot be negative")
 				}
-				o.IsForced = optionValue[bool](a[1:], force.Name)
+				o.IsForced = param.Option[bool](a[1:], force.Name)
 				return r.RollBack(ctx, a.String(0), version, o)
 			},
 		},

@@ -8,36 +8,12 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-func newProblem(p doctor.Problem) ops.Problem {
-	entry := ops.Problem{
-		Severity:      string(p.Severity),
-		Node:          p.Node,
-		Name:          p.Name,
-		Check:         string(p.Check),
-		Problem:       p.Problem,
-		Hint:          p.Hint,
-		App:           p.App,
-		Processes:     p.Processes,
-		Impact:        p.Impact,
-		Evidence:      p.Evidence,
-		Cause:         p.Cause,
-		Failures:      p.Failures,
-		Command:       p.Command,
-		Key:           p.Key(),
-		IsClusterWide: p.ConcernsCluster(),
-	}
-	if !p.Since.IsZero() {
-		entry.Since = p.Since.Unix()
-	}
-	if c := p.Change; c != nil {
-		entry.Change = &ops.Suspect{Kind: string(c.Kind), Time: c.Time.Unix(), Summary: c.Summary}
-	}
-	return entry
-}
 
 // concernsCluster reports whether any node could have found p. Older releases send only the check.
 func concernsCluster(p ops.Problem) bool {
@@ -59,7 +35,7 @@ func (o *operations) doctorMethod() rpc.Method {
 		Name:   "ops.doctor",
 		Doc:    "List current and imminent problems, and how to fix them.",
 		Access: rpc.Read,
-		Params: optionsParam(nodesMember, mergedMember),
+		Params: param.Options(nodesMember, mergedMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []ops.Problem(nil)},
 		Fn:     o.listProblems,
 	}
@@ -69,13 +45,13 @@ func (o *operations) doctorMethod() rpc.Method {
 // Nodes that fail are skipped, unless all of them fail.
 func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err error) {
 	self := o.history.Node()
-	targets := []target{{name: self}}
-	names, isMerged := optionValue[[]any](a, nodesMember.Name), optionValue[bool](a, mergedMember.Name)
+	targets := []topology.Target{{Name: self}}
+	names, isMerged := param.Option[[]any](a, nodesMember.Name), param.Option[bool](a, mergedMember.Name)
 	if isMerged && len(names) == 0 {
 		names = []any{"all"}
 	}
 	if len(names) > 0 {
-		targets, err = o.resolveTargets(names)
+		targets, err = o.nodes.ResolveTargets(names)
 		if err != nil {
 			return nil, err
 		}
@@ -96,12 +72,12 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 	}
 	isSelected := map[string]bool{}
 	for i, t := range targets {
-		isSelected[t.name] = errs[i] == nil
+		isSelected[t.Name] = errs[i] == nil
 	}
 	found := []ops.Problem{}
 	for _, p := range list.Problems {
 		if p.ConcernsCluster() || isSelected[p.Node] {
-			found = append(found, newProblem(p))
+			found = append(found, listing.Problem(p))
 		}
 	}
 	for _, problems := range unlisted {
@@ -118,21 +94,23 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 
 // unlistedProblems returns the problems of a node that the list may lack, for example because the node runs an older
 // release. It fails if the node does not admit the caller, on whose behalf the list was not collected.
-func (o *operations) unlistedProblems(ctx context.Context, t target, list doctor.List) (found []ops.Problem, err error) {
-	isUnknown := slices.Contains(list.Unknown, t.name)
+func (o *operations) unlistedProblems(
+	ctx context.Context, t topology.Target, list doctor.List,
+) (found []ops.Problem, err error) {
+	isUnknown := slices.Contains(list.Unknown, t.Name)
 	switch {
-	case t.name == o.history.Node():
-		unfinished := doctor.Unfinished(t.name)
+	case t.Name == o.history.Node():
+		unfinished := doctor.Unfinished(t.Name)
 		isListed := slices.ContainsFunc(list.Problems, func(p doctor.Problem) bool { return p.Key() == unfinished.Key() })
 		if isUnknown && !isListed {
-			found = append(found, newProblem(unfinished))
+			found = append(found, listing.Problem(unfinished))
 		}
 		return found, nil
 	case !isUnknown:
-		_, err = o.callOn(ctx, t, "ops.info", nil)
+		_, err = o.nodes.CallOn(ctx, t, "ops.info", nil)
 		return nil, err
 	}
-	value, err := o.callOn(ctx, t, "ops.doctor", []any{rpc.Map{}})
+	value, err := o.nodes.CallOn(ctx, t, "ops.doctor", []any{rpc.Map{}})
 	if err == nil {
 		err = rpc.Assign(&found, value)
 	}

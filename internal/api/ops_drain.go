@@ -8,7 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
@@ -51,7 +54,7 @@ const (
 
 func (o *operations) drainMethods() []rpc.Method {
 	nodes := rpc.Param{Name: "nodes", Kind: rpc.String, Doc: "nicks or patterns of nodes, separated by commas"}
-	force := forceSpareMember
+	force := param.ForceSpare
 	force.Optional = true
 	force.Default = false
 	result := rpc.Result{
@@ -65,13 +68,13 @@ func (o *operations) drainMethods() []rpc.Method {
 			Doc: "Move managed processes off the given nodes, and start none there until ops.undrain. " +
 				"A process stays if no other node can run it.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{nodes, waitParam, force},
+			Params: []rpc.Param{nodes, param.Wait, force},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				// When the Master drains this node, it calls this method here without waiting. This node must handle
 				// that call itself, and must not delegate it back to the Master.
-				if a.Bool(1) && o.hasHiddenNodes(ctx) || o.selectsHiddenNode(a.String(0)) {
-					return delegate[[]ops.NodeChange](ctx, o, "ops.drain", a...)
+				if a.Bool(1) && o.nodes.HasHiddenNodes(ctx) || o.nodes.SelectsHiddenNode(a.String(0)) {
+					return topology.Delegate[[]ops.NodeChange](ctx, o.nodes, "ops.drain", a...)
 				}
 				return o.drain(ctx, a.String(0), a.Bool(1), a.Bool(2))
 			},
@@ -83,10 +86,10 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				if o.selectsHiddenNode(a.String(0)) {
-					return delegate[[]ops.NodeChange](ctx, o, "ops.undrain", a...)
+				if o.nodes.SelectsHiddenNode(a.String(0)) {
+					return topology.Delegate[[]ops.NodeChange](ctx, o.nodes, "ops.undrain", a...)
 				}
-				return o.eachNode(a.String(0), func(t target) ops.NodeChange { return o.undrain(ctx, t) })
+				return o.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return o.undrain(ctx, t) })
 			},
 		},
 		{
@@ -97,18 +100,18 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				if o.selectsHiddenNode(a.String(0)) {
-					return delegate[[]ops.NodeChange](ctx, o, "ops.remove_node", a...)
+				if o.nodes.SelectsHiddenNode(a.String(0)) {
+					return topology.Delegate[[]ops.NodeChange](ctx, o.nodes, "ops.remove_node", a...)
 				}
-				return o.eachNode(a.String(0), func(t target) ops.NodeChange { return o.removeNode(ctx, t) })
+				return o.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return o.removeNode(ctx, t) })
 			},
 		},
 	}
 }
 
 // eachNode calls do for each selected node in turn and collects the outcomes.
-func (o *operations) eachNode(selection string, do func(target) ops.NodeChange) (any, error) {
-	nodes, err := o.selectNodes(selection)
+func (o *operations) eachNode(selection string, do func(topology.Target) ops.NodeChange) (any, error) {
+	nodes, err := o.nodes.SelectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +125,7 @@ func (o *operations) eachNode(selection string, do func(target) ops.NodeChange) 
 // drain marks all selected nodes as draining before it waits for any of them, so that no process moves to a
 // node that is about to be drained.
 func (o *operations) drain(ctx context.Context, selection string, wait, isForced bool) (any, error) {
-	nodes, err := o.selectNodes(selection)
+	nodes, err := o.nodes.SelectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
@@ -175,20 +178,20 @@ func (o *operations) warnOfReboot(changes []ops.NodeChange) {
 	}
 }
 
-func failedChange(t target, err error) ops.NodeChange {
+func failedChange(t topology.Target, err error) ops.NodeChange {
 	text := err.Error()
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 		text = strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
 	}
-	return ops.NodeChange{Node: t.name, Processes: []ops.ProcessChange{}, Error: text}
+	return ops.NodeChange{Node: t.Name, Processes: []ops.ProcessChange{}, Error: text}
 }
 
 // beginDrain starts to drain a node. If the node is already marked as drained, the failed moves are retried.
-func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) (begun begunDrain, err error) {
-	if n := o.cluster.View().Instance(t.identifier); n != nil {
+func (o *operations) beginDrain(ctx context.Context, t topology.Target, isForced bool) (begun begunDrain, err error) {
+	if n := o.cluster.View().Instance(t.Identifier); n != nil {
 		begun.previous = n.Drain
 	}
-	if t.identifier == o.cluster.View().Self.Identifier {
+	if t.Identifier == o.cluster.View().Self.Identifier {
 		begun.warnings, err = o.checkDrainKeepsData(ctx, isForced)
 		if err == nil {
 			begun.names, begun.attempt, err = o.membership.Drain(ctx, isForced)
@@ -238,7 +241,7 @@ func (o *operations) checkDrainKeepsData(ctx context.Context, isForced bool) (wa
 // moves, and those that are down or stopped, and may have run here last.
 func listDepartingApps(v *cluster.View) []string {
 	movable := node.MovableReplicas(v, v.Self.Identifier)
-	return slices.DeleteFunc(replicatedApplications(v), func(app string) bool {
+	return slices.DeleteFunc(listing.ReplicatedApplications(v), func(app string) bool {
 		canMove, runs := false, false
 		for _, p := range v.ProgramsOf(app) {
 			canMove = canMove || p.Definition.Version > 0 && len(p.Offers) > 1 && !p.Options.IsJob && !p.Options.IsOnAllNodes
@@ -253,12 +256,12 @@ func listDepartingApps(v *cluster.View) []string {
 type unansweredError struct{ error }
 
 // changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.
-func (o *operations) changeRemoteNode(ctx context.Context, t target, method string, args ...any) (ops.NodeChange, error) {
-	if n := o.cluster.View().Instance(t.identifier); n == nil || n.State != cluster.InstanceRunning {
+func (o *operations) changeRemoteNode(ctx context.Context, t topology.Target, method string, args ...any) (ops.NodeChange, error) {
+	if n := o.cluster.View().Instance(t.Identifier); n == nil || n.State != cluster.InstanceRunning {
 		return ops.NodeChange{}, unansweredError{errors.New("it does not respond: start supervisord there, " +
 			"or call this command on the node itself if it has left the cluster")}
 	}
-	value, err := o.cluster.Call(ctx, t.identifier, method, append([]any{pattern.Quote(t.identifier)}, args...)...)
+	value, err := o.cluster.Call(ctx, t.Identifier, method, append([]any{pattern.Quote(t.Identifier)}, args...)...)
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
 		err = errors.New("its release of supvisors does not support this command; upgrade it first")
 	} else if err != nil && !ok {
@@ -280,31 +283,31 @@ func (o *operations) changeRemoteNode(ctx context.Context, t target, method stri
 }
 
 // predictDrain returns where the processes of the node are expected to run, without waiting for their moves.
-func (o *operations) predictDrain(ctx context.Context, t target, begun begunDrain) ops.NodeChange {
+func (o *operations) predictDrain(ctx context.Context, t topology.Target, begun begunDrain) ops.NodeChange {
 	if begun.previous != nil && len(begun.previous.FailedSpares) > 0 {
 		o.awaitAttempt(ctx, t, begun)
 	}
 	processes := append(o.locateMoved(ctx, t, begun.names), o.locateReplicas(ctx, t, begun.names, false)...)
-	return ops.NodeChange{Node: t.name, State: nodeDraining, Processes: processes, Attempt: begun.attempt}
+	return ops.NodeChange{Node: t.Name, State: nodeDraining, Processes: processes, Attempt: begun.attempt}
 }
 
 // notMovedReason is the reason for a process that could leave a drained node, but is still there.
 const notMovedReason = "the Master has not moved it yet"
 
 // awaitDrain waits until all processes that can move have left the node, and returns the outcome.
-func (o *operations) awaitDrain(ctx context.Context, t target, begun begunDrain) ops.NodeChange {
+func (o *operations) awaitDrain(ctx context.Context, t topology.Target, begun begunDrain) ops.NodeChange {
 	o.awaitAttempt(ctx, t, begun)
 	views, end := o.membership.Watch()
 	defer end()
-	change := ops.NodeChange{Node: t.name, State: nodeDrained}
-	if err := node.WaitDrain(ctx, views, t.identifier); err != nil {
+	change := ops.NodeChange{Node: t.Name, State: nodeDrained}
+	if err := node.WaitDrain(ctx, views, t.Identifier); err != nil {
 		change.State, change.Error = nodeDraining, err.Error()
 	}
 	change.Processes = o.locateMoved(ctx, t, begun.names)
 	for i, p := range change.Processes {
 		if now := o.cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" &&
-			slices.Contains(now.Running, t.identifier) {
-			change.Processes[i].Node = t.name
+			slices.Contains(now.Running, t.Identifier) {
+			change.Processes[i].Node = t.Name
 			change.Processes[i].Reason = notMovedReason
 		}
 	}
@@ -317,7 +320,7 @@ func (o *operations) awaitDrain(ctx context.Context, t target, begun begunDrain)
 		}
 	}
 	if change.State == nodeDrained && slices.ContainsFunc(change.Processes,
-		func(p ops.ProcessChange) bool { return p.Node == t.name }) {
+		func(p ops.ProcessChange) bool { return p.Node == t.Name }) {
 		change.State = nodeDraining
 	}
 	return change
@@ -325,7 +328,7 @@ func (o *operations) awaitDrain(ctx context.Context, t target, begun begunDrain)
 
 // locateMoved reports where each named process of the drained node t is running or is expected to run. It omits
 // replicas.
-func (o *operations) locateMoved(ctx context.Context, t target, names []string) []ops.ProcessChange {
+func (o *operations) locateMoved(ctx context.Context, t topology.Target, names []string) []ops.ProcessChange {
 	view, list := o.cluster.View(), []ops.ProcessChange{}
 	nick := func(identifier string) string {
 		if n := view.Instance(identifier); n != nil {
@@ -339,18 +342,18 @@ func (o *operations) locateMoved(ctx context.Context, t target, names []string) 
 			continue
 		}
 		change := ops.ProcessChange{Name: name}
-		there := slices.DeleteFunc(slices.Clone(p.Running), func(id string) bool { return id == t.identifier })
+		there := slices.DeleteFunc(slices.Clone(p.Running), func(id string) bool { return id == t.Identifier })
 		switch {
 		case len(there) > 0:
 			change.Node = nick(there[0])
 		case p.IsManualTask && len(p.Running) > 0:
-			change.Node, change.Reason = t.name, unfinishedRunReason
+			change.Node, change.Reason = t.Name, unfinishedRunReason
 		case p.IsManualTask:
 			continue // Its run has ended, so nothing has to move.
 		case len(p.Running) > 0:
 			change.Node, change.Reason = o.predictMove(ctx, view, t, p)
 			if change.Node == "" {
-				change.Node = t.name
+				change.Node = t.Name
 			} else {
 				change.Node = nick(change.Node)
 			}
@@ -370,17 +373,17 @@ func (o *operations) locateMoved(ctx context.Context, t target, names []string) 
 // predictMove returns the node to which the rules would move a process. If the process cannot move, it returns
 // the reason instead.
 func (o *operations) predictMove(
-	ctx context.Context, view *cluster.View, t target, p *cluster.ProcessView,
+	ctx context.Context, view *cluster.View, t topology.Target, p *cluster.ProcessView,
 ) (to, reason string) {
 	name := p.Namespec.String()
 	app := view.Application(p.Namespec.Group)
-	if n := view.Instance(t.identifier); n != nil && slices.Contains(n.Locks, app.Name) {
+	if n := view.Instance(t.Identifier); n != nil && slices.Contains(n.Locks, app.Name) {
 		return "", "its application holds an update lock"
 	}
 	value, err := o.cluster.Ask(ctx, cluster.WhatIf{
 		Processes: []string{name},
 		Strategy:  app.Rules.StartingStrategy,
-		Down:      []string{t.identifier},
+		Down:      []string{t.Identifier},
 	})
 	if err != nil {
 		return "", err.Error()
@@ -394,7 +397,7 @@ func (o *operations) predictMove(
 			return item.Node, ""
 		}
 		for _, choice := range item.Choices {
-			if n := view.Instance(choice.Node); n != nil && choice.Node != t.identifier && choice.Reason != "" {
+			if n := view.Instance(choice.Node); n != nil && choice.Node != t.Identifier && choice.Reason != "" {
 				rejections = append(rejections, n.Nick+": "+choice.Reason)
 			}
 		}
@@ -410,9 +413,9 @@ func drainedText(n *cluster.InstanceView) string {
 	return "it is drained: the cluster starts nothing there until supervisorctl undrain " + n.Nick
 }
 
-func (o *operations) undrain(ctx context.Context, t target) ops.NodeChange {
+func (o *operations) undrain(ctx context.Context, t topology.Target) ops.NodeChange {
 	var err error
-	if t.identifier == o.cluster.View().Self.Identifier {
+	if t.Identifier == o.cluster.View().Self.Identifier {
 		err = o.membership.Undrain(ctx)
 	} else {
 		_, err = o.changeRemoteNode(ctx, t, "ops.undrain")
@@ -420,5 +423,5 @@ func (o *operations) undrain(ctx context.Context, t target) ops.NodeChange {
 	if err != nil {
 		return failedChange(t, err)
 	}
-	return ops.NodeChange{Node: t.name, State: nodeServing, Processes: []ops.ProcessChange{}}
+	return ops.NodeChange{Node: t.Name, State: nodeServing, Processes: []ops.ProcessChange{}}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
@@ -20,7 +21,7 @@ const attemptTimeout = 10 * time.Second
 
 // awaitAttempt waits until the local view shows a drain attempt. The node's response can arrive before its reports, so
 // the caller could otherwise mistake an earlier failure for the result of this attempt.
-func (o *operations) awaitAttempt(ctx context.Context, t target, begun begunDrain) {
+func (o *operations) awaitAttempt(ctx context.Context, t topology.Target, begun begunDrain) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	views, end := o.membership.Watch()
@@ -28,7 +29,7 @@ func (o *operations) awaitAttempt(ctx context.Context, t target, begun begunDrai
 	for {
 		select {
 		case v := <-views:
-			n := v.Instance(t.identifier)
+			n := v.Instance(t.Identifier)
 			if n == nil || n.State != cluster.InstanceRunning || begun.isVisibleIn(n) {
 				return
 			}

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/rpc"
@@ -52,7 +53,7 @@ func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
 			w := newLaggingWorld(world, c.drains)
 			deps := Deps{IsClustered: true, History: &history.Log{}, ClusterDeps: ClusterDeps{Options: &cluster.Config{}}}
 			deps.Cluster, deps.Membership = w, w
-			o, n2, start := newOperations(deps), target{identifier: "h2:1", name: "n2"}, time.Now()
+			o, n2, start := newOperations(deps), topology.Target{Identifier: "h2:1", Name: "n2"}, time.Now()
 			begun, err := o.beginDrain(t.Context(), n2, false)
 			if err != nil {
 				t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -17,25 +18,25 @@ const unfinishedRunReason = "its run has not ended"
 // locateReplicas reports where the replicas among the named processes of the drained node t run or will run. If
 // hasWaited is true, the moves should be over, and the result also has all other replicas that are still on the node.
 func (o *operations) locateReplicas(
-	ctx context.Context, t target, names []string, hasWaited bool,
+	ctx context.Context, t topology.Target, names []string, hasWaited bool,
 ) (list []ops.ProcessChange) {
 	if len(o.cluster.View().Programs) == 0 {
 		return nil
 	}
 	// Without a prediction, the replicas that are still on the node are reported as staying.
-	value, _ := o.cluster.Ask(ctx, cluster.WhatIfDrained{Node: t.identifier, On: true, ListsStaying: true})
+	value, _ := o.cluster.Ask(ctx, cluster.WhatIfDrained{Node: t.Identifier, On: true, ListsStaying: true})
 	moves, _ := value.([]cluster.Move)
 	predicted := map[process.Namespec]cluster.Move{}
 	for _, m := range moves {
 		predicted[m.Namespec] = m
 	}
 	view := o.cluster.View()
-	held := node.MovableReplicas(view, t.identifier)
+	held := node.MovableReplicas(view, t.Identifier)
 	for _, p := range view.Programs {
 		for _, r := range p.Replicas {
-			isHere := r.Identifier == t.identifier
+			isHere := r.Identifier == t.Identifier
 			if isHere && r.IsRunningTask && hasWaited {
-				list = append(list, ops.ProcessChange{Name: r.Name.String(), Node: t.name, Reason: unfinishedRunReason})
+				list = append(list, ops.ProcessChange{Name: r.Name.String(), Node: t.Name, Reason: unfinishedRunReason})
 			}
 			if isHere && p.IsManualTask && (r.IsRunningTask || r.Progress != cluster.ReplicaChanging) {
 				continue // A run of a manual task does not move.
@@ -53,15 +54,15 @@ func (o *operations) locateReplicas(
 			case !isHere && r.Identifier != "" && (r.Progress == cluster.ReplicaReady || isOnItsWay):
 				change.Node = r.Nick
 			case isHere && node.HasFailedMove(p):
-				change.Node = t.name
+				change.Node = t.Name
 				change.Reason = "another replica of its program has failed after its move"
 			case isHere && r.HeldBack != "":
-				change.Node = t.name
+				change.Node = t.Name
 				change.Reason = r.HeldBack
 			case !hasWaited && to != nil && move.Reason == "":
 				change.Node = to.Nick
 			case isHere:
-				change.Node = t.name
+				change.Node = t.Name
 				change.Reason = cmp.Or(move.Reason, r.Reason, notMovedReason)
 			case r.Progress == cluster.ReplicaStuck && r.Info != nil && p.Running == 0 && p.Options.AllowsSpare() &&
 				p.Options.MaxPerNode != 1: // The replica may have failed beside its spare.
@@ -79,12 +80,12 @@ func (o *operations) locateReplicas(
 }
 
 // remainingSurplus returns the processes of a program that should end with the drain of t, but are still up there.
-func remainingSurplus(p *cluster.ProgramView, t target) (list []ops.ProcessChange) {
+func remainingSurplus(p *cluster.ProgramView, t topology.Target) (list []ops.ProcessChange) {
 	for _, r := range p.Surplus {
-		if r.Identifier != t.identifier || r.Info.State.IsStopped() {
+		if r.Identifier != t.Identifier || r.Info.State.IsStopped() {
 			continue
 		}
-		change := ops.ProcessChange{Name: r.Name.String(), Node: t.name, Reason: r.Reason}
+		change := ops.ProcessChange{Name: r.Name.String(), Node: t.Name, Reason: r.Reason}
 		if !p.IsService() {
 			change.Reason = unfinishedRunReason
 		} else if p.Options.IsOnAllNodes {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
@@ -38,28 +40,10 @@ var (
 	}
 )
 
-// optionsParam declares an optional struct parameter named options. Its members correspond to the long flags of
-// the supervisorctl command.
-func optionsParam(members ...rpc.Param) []rpc.Param {
-	return []rpc.Param{{
-		Name:     "options",
-		Kind:     rpc.Struct,
-		Optional: true,
-		Members:  members,
-		Doc:      "the options, by name",
-	}}
-}
-
-// optionValue returns a member of the options struct, which must be the first argument of the call.
-func optionValue[T any](a rpc.Args, name string) T {
-	value, _ := a.Struct(0).Get(name)
-	return value.(T)
-}
-
 // selectNames converts the option names to a list of patterns. A literal name that matches no local process
 // causes a BAD_NAME fault, unless known reports true for it.
 func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list pattern.List, err error) {
-	for _, value := range optionValue[[]any](a, "names") {
+	for _, value := range param.Option[[]any](a, "names") {
 		name, ok := value.(string)
 		if !ok {
 			return nil, rpc.NewFault(rpc.IncorrectParameters, "names must be a list of strings")
@@ -69,7 +53,7 @@ func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list
 			out = "!"
 			name = name[1:]
 		}
-		name = expandAppName(o.scheduler.View(), name)
+		name = listing.ExpandAppName(o.scheduler.View(), name)
 		if forms := o.replicaPatterns(process.ParseNamespec(name)); forms != nil {
 			for _, form := range forms {
 				list = append(list, out+form)
@@ -96,7 +80,7 @@ func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list
 func parseTimeRange(a rpc.Args) (since, until time.Time, err error) {
 	now, ends := time.Now(), [2]time.Time{}
 	for i, name := range []string{"since", "until"} {
-		if text := optionValue[string](a, name); text != "" {
+		if text := param.Option[string](a, name); text != "" {
 			ends[i], err = timespec.ParseEnd(text, ends[0], now)
 			if err != nil {
 				return since, until, rpc.NewFault(rpc.IncorrectParameters, name+": "+err.Error())
@@ -112,7 +96,7 @@ func (o *operations) historyMethods() []rpc.Method {
 			Name:   "ops.history",
 			Doc:    "Return past events and user actions, oldest first.",
 			Access: rpc.Read,
-			Params: optionsParam(namesMember, sinceMember, untilMember,
+			Params: param.Options(namesMember, sinceMember, untilMember,
 				rpc.Param{
 					Name: "n",
 					Kind: rpc.Int,
@@ -167,11 +151,11 @@ func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Re
 	if err != nil {
 		return nil, err
 	}
-	by := optionValue[string](a, "by")
+	by := param.Option[string](a, "by")
 	client := caller.From(ctx)
 	q := history.Query{
-		Limit: optionValue[int](a, "n"),
-		After: optionValue[int](a, "after"),
+		Limit: param.Option[int](a, "n"),
+		After: param.Option[int](a, "after"),
 		Since: since,
 		Until: until,
 		Filter: func(r *history.Record) bool {
@@ -186,7 +170,7 @@ func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Re
 	if q.Limit == 0 && q.After == 0 && since.IsZero() && until.IsZero() {
 		q.Limit = defaultRecords
 	}
-	waiting, end := context.WithTimeout(ctx, time.Duration(min(optionValue[int](a, "wait"), maxWait))*time.Second)
+	waiting, end := context.WithTimeout(ctx, time.Duration(min(param.Option[int](a, "wait"), maxWait))*time.Second)
 	defer end()
 	reserve := func(size int64) error { return o.table.ReserveResult(ctx, size) }
 	for {

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/api/clusterjobs"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -61,7 +61,7 @@ func (o *operations) listJobs() []JobName {
 	for _, p := range o.sup.Processes() {
 		add(p.Spec.Namespec(), p.Spec.RunsOnSchedule())
 	}
-	for _, app := range o.view().Applications {
+	for _, app := range o.nodes.View().Applications {
 		for _, p := range app.Processes {
 			add(p.Namespec, p.RunsOnSchedule())
 		}
@@ -72,11 +72,11 @@ func (o *operations) listJobs() []JobName {
 func (o *operations) resumeJob(ctx context.Context, a rpc.Args) (any, error) {
 	name := a.String(0)
 	ns := process.ParseNamespec(a.String(0))
-	if a.Bool(1) && o.view().Process(ns) != nil {
-		return "schedule resumed", resumeEverywhere(ctx, o.sup, o.cluster, o.view().Process(ns))
+	if a.Bool(1) && o.nodes.View().Process(ns) != nil {
+		return "schedule resumed", clusterjobs.ResumeEverywhere(ctx, o.sup, o.cluster, o.nodes.View().Process(ns))
 	}
 	info, err := o.sup.ResumeJob(ctx, ns)
-	return describeResumed(&info), withSubject(name, err)
+	return describeResumed(&info), faults.WithSubject(name, err)
 }
 
 // describeResumed returns the message that says a job's schedule was resumed without running the job.
@@ -91,31 +91,12 @@ func describeResumed(info *process.Info) string {
 	return text
 }
 
-// resumeEverywhere resumes the schedule of a job on each running node where the job is enabled. Nodes with an
-// older version that lacks ops.resumeJob are skipped.
-func resumeEverywhere(ctx context.Context, sup *supervisor.Supervisor, c Cluster, job *cluster.ProcessView) error {
-	view := c.View()
-	var failed []error
-	for _, node := range nodesOfJob(view, job) {
-		var err error
-		if node == view.Self {
-			_, err = sup.ResumeJob(ctx, job.Namespec)
-		} else {
-			_, err = c.Call(ctx, node.Identifier, "ops.resumeJob", job.Namespec.String())
-		}
-		if err != nil && rpc.AsFault(err).Code != rpc.UnknownMethod {
-			failed = append(failed, err)
-		}
-	}
-	return errors.Join(failed...)
-}
-
 // resumeJobsOf resumes the jobs without QUORUM that the name of a process or a group selects, and reports whether
 // there are such jobs.
 func (s *supvisors) resumeJobsOf(ctx context.Context, wanted process.Namespec) (hasJobs bool, err error) {
-	jobs := unleasedJobs(s.deps.Owners, s.node.View(), wanted)
+	jobs := clusterjobs.Unleased(s.deps.Owners, s.node.View(), wanted)
 	for _, job := range jobs {
-		err = errors.Join(err, resumeEverywhere(ctx, s.deps.Supervisor, s.node, job))
+		err = errors.Join(err, clusterjobs.ResumeEverywhere(ctx, s.deps.Supervisor, s.node, job))
 	}
 	return len(jobs) > 0, err
 }

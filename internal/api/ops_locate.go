@@ -24,7 +24,7 @@ func (o *operations) locateMethod() rpc.Method {
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the location of each managed process", Type: []ops.ProcessLocation(nil)},
 		Fn: func(context.Context, rpc.Args) (any, error) {
 			locations := []ops.ProcessLocation{}
-			view := o.view()
+			view := o.nodes.View()
 			verdicts := doctor.ListVerdicts(view)
 			obstacles := view.FindObstacles()
 			for _, app := range view.Applications {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"github.com/supvisors/supvisors/internal/access/login"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/rpc"
@@ -55,7 +56,7 @@ func (o *operations) createLogin(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, err
 	}
 	l.TokenName = a.String(0)
-	l.Token = asText(token)
+	l.Token = param.Text(token)
 	return l.Encode(), nil
 }
 
@@ -103,7 +104,7 @@ func (o *operations) nodeDirectory() login.Directory {
 	directory.Holders = certs.Nicks(known.Holders())
 	directory.RevokedHolders = certs.Nicks(known.RevokedHolders())
 	directory.HasDomainKeys = o.domains.certificates != nil && o.domains.certificates.HasKeys()
-	view, revoked := o.view(), known.RevokedByIdentifier()
+	view, revoked := o.nodes.View(), known.RevokedByIdentifier()
 	for _, i := range view.Instances {
 		node := login.Node{Name: cmp.Or(i.Nick, i.Identifier), Address: cmp.Or(addresses[i.Identifier], i.Identifier)}
 		switch _, isRevoked := revoked[i.Identifier]; {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
@@ -27,7 +28,7 @@ func (o *operations) logsMethod() rpc.Method {
 		Name:   "ops.logs",
 		Doc:    "Return the merged logs of processes, oldest line first.",
 		Access: rpc.Read,
-		Params: optionsParam(namesMember, sinceMember, untilMember,
+		Params: param.Options(namesMember, sinceMember, untilMember,
 			rpc.Param{
 				Name:    "n",
 				Kind:    rpc.Any,
@@ -116,20 +117,20 @@ func (o *operations) logQuery(a rpc.Args) (q output.Query, err error) {
 	if err != nil {
 		return q, err
 	}
-	elsewhere := func(name string) bool { return len(optionValue[[]any](a, nodesMember.Name)) > 0 && o.inCluster(name) }
+	elsewhere := func(name string) bool { return len(param.Option[[]any](a, nodesMember.Name)) > 0 && o.inCluster(name) }
 	q.Names, err = o.selectNames(a, elsewhere)
 	if err != nil {
 		return q, err
 	}
-	text := optionValue[string](a, "grep")
+	text := param.Option[string](a, "grep")
 	if text != "" {
 		q.Grep, err = regexp.Compile(text)
 		if err != nil {
 			return q, rpc.NewFault(rpc.IncorrectParameters, "grep: "+err.Error())
 		}
 	}
-	stdout := optionValue[bool](a, "stdout")
-	stderr := optionValue[bool](a, "stderr")
+	stdout := param.Option[bool](a, "stdout")
+	stderr := param.Option[bool](a, "stderr")
 	if stdout != stderr {
 		q.Stream = map[bool]string{true: "stdout", false: "stderr"}[stdout]
 	}
@@ -147,7 +148,7 @@ func (o *operations) logQuery(a rpc.Args) (q output.Query, err error) {
 // parseLineLimit parses the option n, the number of log lines to return. given distinguishes an explicit 0 from
 // a missing option. The value may be a string, because it can come from a URL query.
 func parseLineLimit(a rpc.Args) (limit int, given bool, err error) {
-	value := optionValue[any](a, "n")
+	value := param.Option[any](a, "n")
 	if value == "" {
 		return 0, false, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/rpc"
@@ -41,7 +42,7 @@ func memberMethods(deps Deps) []rpc.Method {
 			Name:   "ops.join_token",
 			Doc:    "Create and return a token for supvisors join, which adds a host to the cluster. The token is not stored.",
 			Access: rpc.Admin,
-			Params: optionsParam(rpc.Param{
+			Params: param.Options(rpc.Param{
 				Name:    "expires",
 				Kind:    rpc.String,
 				Default: tokenLife,
@@ -50,11 +51,11 @@ func memberMethods(deps Deps) []rpc.Method {
 				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with the token"}),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				life, err := timespec.ParseDuration(optionValue[string](a, "expires"))
+				life, err := timespec.ParseDuration(param.Option[string](a, "expires"))
 				if err != nil {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "expires: "+err.Error())
 				}
-				uses := optionValue[int](a, "uses")
+				uses := param.Option[int](a, "uses")
 				if uses < 1 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "uses: the number of hosts must be at least 1")
 				}
@@ -67,7 +68,7 @@ func memberMethods(deps Deps) []rpc.Method {
 			Doc:    "Revoke the certificate of a node, which excludes the node from the cluster until it joins again.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "node", Kind: rpc.String, Doc: "the nick or identifier of the node"}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return true, memberFault(deps.Members.Revoke(ctx, a.String(0)))
 			},
@@ -76,7 +77,7 @@ func memberMethods(deps Deps) []rpc.Method {
 			Name:   "ops.rotate_secret",
 			Doc:    "Replace the secret that encrypts gossip, without disconnecting any node.",
 			Access: rpc.Admin,
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				return true, memberFault(deps.Members.RotateSecret(ctx))
 			},

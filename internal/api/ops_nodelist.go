@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/build"
@@ -47,22 +48,22 @@ func measureHost(stateDir string) ops.HostInfo {
 
 // listNodes implements ops.nodes. It needs no Master, and asks all reachable members concurrently.
 func (o *operations) listNodes(ctx context.Context) []ops.Node {
-	view := o.view()
+	view := o.nodes.View()
 	replicas := countReplicasByNick(o.scheduler.View(), caller.From(ctx))
 	managed := countManagedByNick(view, caller.From(ctx))
-	targets, _ := o.resolveTargets([]any{"all"}) // The name "all" is always valid.
+	targets, _ := o.nodes.ResolveTargets([]any{"all"}) // The name "all" is always valid.
 	// The slice is preallocated, so that append does not move elements that goroutines are writing to.
 	nodes := make([]ops.Node, 0, len(targets))
 	var surveys sync.WaitGroup
 	for _, t := range targets {
 		member := view.Self
-		if t.identifier != "" {
-			member = view.Instance(t.identifier)
+		if t.Identifier != "" {
+			member = view.Instance(t.Identifier)
 			if member == nil || !member.Availability.IsMember() {
 				continue
 			}
 		}
-		nodes = append(nodes, ops.Node{Name: t.name, State: cluster.InstanceRunning.String()})
+		nodes = append(nodes, ops.Node{Name: t.Name, State: cluster.InstanceRunning.String()})
 		n := &nodes[len(nodes)-1]
 		if member != nil { // A standalone daemon is not in the view.
 			n.State = member.State.String()
@@ -73,18 +74,18 @@ func (o *operations) listNodes(ctx context.Context) []ops.Node {
 			n.Reason = cmp.Or(member.DownReason.Clause(), member.ShutdownText(), member.Problem)
 		}
 		if n.State == cluster.InstanceRunning.String() {
-			n.Replicas = new(replicas[t.name])
-			n.Managed = new(managed[t.name])
+			n.Replicas = new(replicas[t.Name])
+			n.Managed = new(managed[t.Name])
 		}
-		if t.problem != "" {
+		if t.Problem != "" {
 			continue
 		}
 		surveys.Go(func() {
 			n.Survey(ctx, func(ctx context.Context) error {
-				value, err := o.callOn(ctx, t, "ops.host", nil)
+				value, err := o.nodes.CallOn(ctx, t, "ops.host", nil)
 				if err != nil && rpc.AsFault(err).Code == rpc.UnknownMethod {
 					n.Reason = cmp.Or(n.Reason, "older release")
-					value, err = o.callOn(ctx, t, "ops.info", nil)
+					value, err = o.nodes.CallOn(ctx, t, "ops.info", nil)
 				}
 				if err != nil {
 					return err
@@ -101,7 +102,7 @@ func (o *operations) listNodes(ctx context.Context) []ops.Node {
 func countReplicasByNick(view *cluster.View, client caller.Caller) map[string]int {
 	counts := map[string]int{}
 	for _, p := range view.Programs {
-		replicas, _ := visibleReplicas(client, p)
+		replicas, _ := listing.VisibleReplicas(client, p)
 		for _, r := range replicas {
 			if !p.Options.IsJob && r.Info != nil && r.Info.PID != 0 {
 				counts[r.Nick]++

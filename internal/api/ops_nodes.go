@@ -3,71 +3,20 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// target is a node to which a call is sent.
-type target struct {
-	// identifier is "" for the local node.
-	identifier string
-	name       string
-	// problem explains why the node is known to be unreachable. If it is set, no request is sent.
-	problem string
-}
-
 var nodesMember = rpc.Param{Name: "nodes", Kind: rpc.Array, Doc: "nicks of nodes, or all; by default, this node"}
-
-func asText(v any) string {
-	text, _ := v.(string)
-	return text
-}
-
-// callNodes calls a method on several nodes concurrently. The responses are in the same order as targets.
-func (o *operations) callNodes(ctx context.Context, targets []target, method string, args ...any) []ops.NodeAnswer {
-	responses := make([]ops.NodeAnswer, len(targets))
-	var all sync.WaitGroup
-	for i, t := range targets {
-		all.Go(func() {
-			value, err := o.callOn(ctx, t, method, args)
-			responses[i] = ops.NodeAnswer{Node: t.name, Value: value}
-			if fault, ok := errors.AsType[*rpc.Fault](err); ok {
-				responses[i].Code = fault.Code
-				responses[i].Error = fault.Text
-			} else if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				responses[i].Error = "it does not respond"
-			} else if err != nil {
-				responses[i].Error = err.Error()
-			}
-		})
-	}
-	all.Wait()
-	return responses
-}
-
-func (o *operations) callOn(ctx context.Context, t target, method string, args []any) (any, error) {
-	if t.problem != "" {
-		return nil, errors.New(t.problem)
-	}
-	if t.identifier != "" {
-		return o.cluster.Call(ctx, t.identifier, method, args...)
-	}
-	value, err := o.table.Call(ctx, method, args)
-	if err != nil {
-		return nil, err
-	}
-	return node.NormalizeValue(value)
-}
 
 // forwardCall implements ops.on. The caller must have permission for the method on this node too, so that
 // forwarding cannot bypass the local check.
@@ -86,7 +35,7 @@ func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 	for name := range strings.SplitSeq(a.String(0), ",") {
 		names = append(names, strings.TrimSpace(name))
 	}
-	targets, err := o.resolveTargets(names)
+	targets, err := o.nodes.ResolveTargets(names)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +46,7 @@ func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 		defer cancel()
 	}
 	// If the request was canceled, the partial results must not be mistaken for responses of the nodes.
-	return o.callNodes(calls, targets, m.Name, a.Array(2)...), ctx.Err()
+	return o.nodes.CallNodes(calls, targets, m.Name, a.Array(2)...), ctx.Err()
 }
 
 // withNodesOption adds the option nodes to a method that returns a list. With that option, the method is called
@@ -114,11 +63,11 @@ func (o *operations) withNodeResponses(
 	m.Params[0].Members = append(slices.Clone(m.Params[0].Members), nodesMember)
 	callLocal := m.Fn
 	m.Fn = func(ctx context.Context, a rpc.Args) (any, error) {
-		names := optionValue[[]any](a, nodesMember.Name)
+		names := param.Option[[]any](a, nodesMember.Name)
 		if len(names) == 0 {
 			return callLocal(ctx, a)
 		}
-		targets, err := o.resolveTargets(names)
+		targets, err := o.nodes.ResolveTargets(names)
 		if err != nil {
 			return nil, err
 		}
@@ -133,7 +82,7 @@ func (o *operations) withNodeResponses(
 		list, hasResponse := []rpc.Map{}, false
 		var failed error
 		var failures []ops.NodeAnswer
-		for _, response := range o.callNodes(ctx, targets, m.Name, options) {
+		for _, response := range o.nodes.CallNodes(ctx, targets, m.Name, options) {
 			values, ok := response.Value.([]any)
 			if !ok {
 				failed = &rpc.Fault{Code: cmp.Or(response.Code, rpc.Failed), Text: response.Error}
@@ -157,7 +106,7 @@ func (o *operations) withNodeResponses(
 
 // inCluster reports whether any node of the cluster has a process with this name.
 func (o *operations) inCluster(name string) bool {
-	return o.view().Process(process.ParseNamespec(name)) != nil
+	return o.nodes.View().Process(process.ParseNamespec(name)) != nil
 }
 
 // nameForPeers converts the name of a process that exists in the cluster to an equivalent pattern. A node that
@@ -167,7 +116,7 @@ func (o *operations) nameForPeers(name string) string {
 	if o.inCluster(name) {
 		return pattern.Exact(process.ParseNamespec(name).String())
 	}
-	return expandAppName(o.view(), name)
+	return listing.ExpandAppName(o.nodes.View(), name)
 }
 
 // namesForPeers applies nameForPeers to a list of several names, because each node may have only some of the
@@ -186,7 +135,7 @@ func (o *operations) namesForPeers(names []any) []any {
 // the newest n records.
 func mergeRecords(list []rpc.Map, a rpc.Args) []rpc.Map {
 	sortByTime(list)
-	if limit := optionValue[int](a, "n"); limit > 0 && limit < len(list) {
+	if limit := param.Option[int](a, "n"); limit > 0 && limit < len(list) {
 		return list[len(list)-limit:]
 	}
 	return list
@@ -198,5 +147,5 @@ func sortByTime(list []rpc.Map) {
 
 func timeOf(m rpc.Map) string {
 	at, _ := m.Get("time")
-	return asText(at)
+	return param.Text(at)
 }

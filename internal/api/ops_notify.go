@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -29,7 +30,7 @@ func notifyMethods(receivers Receivers) []rpc.Method {
 		Doc:    "Send a test notification. True means that the receiver accepted it.",
 		Access: rpc.Admin,
 		Params: []rpc.Param{{Name: "receiver", Kind: rpc.String, Doc: "the NAME of a section [notify:NAME]"}},
-		Result: alwaysTrue,
+		Result: param.AlwaysTrue,
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			name := a.String(0)
 			err := receivers.SendTest(ctx, name)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -88,13 +90,13 @@ func ownerMethods(owners Owners) []rpc.Method {
 			Doc:    "Force a QUORUM process to start on this node without a majority. The process may then run twice.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "the name of the process"}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if owners == nil {
 					return nil, rpc.NewFault(rpc.NotApplicable,
 						"only a cluster has leases: use supervisorctl start instead")
 				}
-				return true, withSubject(a.String(0), owners.Seize(ctx, process.ParseNamespec(a.String(0))))
+				return true, faults.WithSubject(a.String(0), owners.Seize(ctx, process.ParseNamespec(a.String(0))))
 			},
 		},
 	}

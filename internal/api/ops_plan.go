@@ -6,7 +6,9 @@ import (
 	"errors"
 	"path/filepath"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
@@ -28,7 +30,7 @@ func (o *operations) planMethod() rpc.Method {
 		Name:   "ops.plan",
 		Doc:    "Return what an update would do to each process, without changing anything.",
 		Access: rpc.Read,
-		Params: optionsParam(rpc.Param{
+		Params: param.Options(rpc.Param{
 			Name: "file",
 			Kind: rpc.String,
 			Doc:  "the absolute path of a configuration file to use instead of the daemon's own; admins only",
@@ -44,10 +46,10 @@ func (o *operations) planMethod() rpc.Method {
 			Type: []ops.PlanStep(nil),
 		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			if optionValue[bool](a, "loaded") {
+			if param.Option[bool](a, "loaded") {
 				return o.plan(ctx, o.sup.Loaded())
 			}
-			return o.planFromFile(ctx, optionValue[string](a, "file"))
+			return o.planFromFile(ctx, param.Option[string](a, "file"))
 		},
 	},
 		func(list []rpc.Map, _ rpc.Args) []rpc.Map { return list })
@@ -111,7 +113,7 @@ const reloadAction = "reload"
 // errors unchanged.
 func detailedConfigFault(ctx context.Context, err error) error {
 	if invalid, ok := errors.AsType[*config.Error](err); ok {
-		return configFault(ctx, invalid, (*config.Error).Error)
+		return faults.FromConfig(ctx, invalid, (*config.Error).Error)
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -19,7 +20,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			Name:   "ops.releases",
 			Doc:    "List the releases that the nodes store and use, and the results of their last roll-outs.",
 			Access: rpc.Read,
-			Params: optionsParam(rpc.Param{
+			Params: param.Options(rpc.Param{
 				Name: "names",
 				Kind: rpc.Array,
 				Doc:  "names of [release:NAME] sections; by default, all",
@@ -31,8 +32,8 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				var names []string
-				for _, name := range optionValue[[]any](a, "names") {
-					names = append(names, asText(name))
+				for _, name := range param.Option[[]any](a, "names") {
+					names = append(names, param.Text(name))
 				}
 				return r.Releases(ctx, names)
 			},
@@ -46,14 +47,14 @@ func releaseMethods(r Rollouts) []rpc.Method {
 				Name: "release",
 				Kind: rpc.String,
 				Doc:  "the name of a section [release:NAME]",
-			}}, optionsParam(append(rolloutMembers(0), back)...)...),
+			}}, param.Options(append(rolloutMembers(0), back)...)...),
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: ops.Rollout{}},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				o, err := parseRolloutOptions(a[1:], 0)
 				if err != nil {
 					return nil, err
 				}
-				number := optionValue[int](a[1:], back.Name)
+				number := param.Option[int](a[1:], back.Name)
 				if number < 0 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters,
 						"the option back is required; to upload a new release, use PUT /ops/releases/NAME")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
@@ -30,17 +31,17 @@ func warnOfLogins(nick string) string {
 
 // removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
 // down is deleted from the member lists of the other nodes.
-func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
+func (o *operations) removeNode(ctx context.Context, t topology.Target) ops.NodeChange {
 	view := o.cluster.View()
-	n := view.Instance(t.identifier)
+	n := view.Instance(t.Identifier)
 	if n == nil {
-		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
+		return ops.NodeChange{Node: t.Name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
 	}
 	wasHolder := slices.Contains(o.nodeDirectory().Holders, n.Nick)
 	if n != view.Self && n.State != cluster.InstanceRunning {
 		return o.removeAbsentNode(ctx, t, n.Nick)
 	}
-	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
+	if err := o.membership.HandOverAuthority(ctx, t.Identifier); err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
 	begun, err := o.beginDrain(ctx, t, false)
@@ -94,13 +95,13 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 }
 
 // removeAbsentNode deletes a node that is down from the member lists.
-func (o *operations) removeAbsentNode(ctx context.Context, t target, nick string) ops.NodeChange {
+func (o *operations) removeAbsentNode(ctx context.Context, t topology.Target, nick string) ops.NodeChange {
 	if o.isInSupvisorsList(t) {
 		return failedChange(t, errors.New(removeFromListHint))
 	}
 	view := o.cluster.View()
 	wasHolder := slices.Contains(o.nodeDirectory().Holders, nick)
-	if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.identifier}); err != nil {
+	if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.Identifier}); err != nil {
 		return failedChange(t, err)
 	}
 	if err := o.retireVoter(ctx, nick); err != nil {
@@ -108,11 +109,11 @@ func (o *operations) removeAbsentNode(ctx context.Context, t target, nick string
 	}
 	warnings := append(o.membership.RemovalWarnings(nick, wasHolder), describeWaitingApps(view, nick)...)
 	warnings = append(warnings, warnOfLogins(nick))
-	return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
+	return ops.NodeChange{Node: t.Name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
 }
 
-func (o *operations) isInSupvisorsList(t target) bool {
-	isTarget := func(id cluster.Identity) bool { return id.Identifier == t.identifier }
+func (o *operations) isInSupvisorsList(t topology.Target) bool {
+	isTarget := func(id cluster.Identity) bool { return id.Identifier == t.Identifier }
 	return slices.ContainsFunc(o.clusterOptions.Instances, isTarget)
 }
 
@@ -121,7 +122,7 @@ const lossTimeout = 15 * time.Second
 
 // awaitLoss reports whether the cluster counts a node as lost within lossTimeout. A node behind a cut link
 // is not lost, and neither is a node that restarts.
-func (o *operations) awaitLoss(ctx context.Context, t target) bool {
+func (o *operations) awaitLoss(ctx context.Context, t topology.Target) bool {
 	ctx, cancel := context.WithTimeout(ctx, lossTimeout)
 	defer cancel()
 	views, end := o.membership.Watch()
@@ -129,7 +130,7 @@ func (o *operations) awaitLoss(ctx context.Context, t target) bool {
 	for ctx.Err() == nil {
 		select {
 		case v := <-views:
-			if n := v.Instance(t.identifier); n != nil && n.DownReason.Kind == cluster.WasLost {
+			if n := v.Instance(t.Identifier); n != nil && n.DownReason.Kind == cluster.WasLost {
 				return true
 			}
 		case <-ctx.Done():

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
@@ -57,7 +58,7 @@ func TestRemovalOfNodeThatHasJustDied(t *testing.T) {
 		deps := Deps{IsClustered: true, History: &history.Log{}, ClusterDeps: ClusterDeps{Options: &cluster.Config{}}}
 		deps.Cluster, deps.Membership, deps.Members, deps.Running = w, w, uncertifiedMembers{}, &config.Config{}
 		synctest.Test(t, func(t *testing.T) {
-			got := newOperations(deps).removeNode(t.Context(), target{identifier: "h2:1", name: "n2"})
+			got := newOperations(deps).removeNode(t.Context(), topology.Target{Identifier: "h2:1", Name: "n2"})
 			wantRemoved := c.wantError == ""
 			isRemoved := got.State == nodeRemoved
 			if isRemoved != wantRemoved || w.isForgotten != wantRemoved || !strings.Contains(got.Error, c.wantError) {

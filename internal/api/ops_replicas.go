@@ -7,7 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -66,7 +70,7 @@ func (o *operations) replicasMethod() rpc.Method {
 		Name:   replicasMethod,
 		Doc:    "List the programs with replicas and their nodes, as far as this node knows them. Other names are ignored.",
 		Access: rpc.Read,
-		Params: optionsParam(applicationsMember),
+		Params: param.Options(applicationsMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the programs, by group and name", Type: []ReplicatedProgram(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			return listReplicatedPrograms(o.scheduler.View(), caller.From(ctx), applicationNames(a)), nil
@@ -78,7 +82,7 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 	list := []ReplicatedProgram{}
 	now := node.Wall(time.Now())
 	for _, p := range view.Programs {
-		replicas, isVisible := visibleReplicas(client, p)
+		replicas, isVisible := listing.VisibleReplicas(client, p)
 		if !isVisible || len(groups) > 0 && !slices.Contains(groups, p.Name.Group) {
 			continue
 		}
@@ -101,7 +105,7 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 			info := ReplicaInfo{AppReplica: newAppReplica(p, r), Description: r.Reason}
 			info.IsStoppedAsUnhealthy = !r.IsStopped && r.Info != nil && r.Info.Replica.UnhealthyStop != ""
 			if r.Info != nil && info.State == r.Info.State.String() {
-				info.Description = cmp.Or(describe(r.Info, now), r.Reason)
+				info.Description = cmp.Or(listing.Description(r.Info, now), r.Reason)
 			}
 			program.Replicas = append(program.Replicas, info)
 		}
@@ -114,19 +118,18 @@ var (
 	replicaNamesMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "replicas, programs with replicas, or group:*"}
 	hereMember         = rpc.Param{Name: "here", Kind: rpc.Boolean, Doc: "only the replicas on this node"}
 	inTurnMember       = rpc.Param{Name: "in_turn", Kind: rpc.Boolean, Doc: "replica by replica, within max_unavailable"}
-	forceSpareMember   = rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "continue even if a spare or a front page fails"}
 )
 
 func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc string) rpc.Method {
 	members := []rpc.Param{replicaNamesMember, hereMember}
 	if verb == cluster.VerbRestart {
-		members = append(members, inTurnMember, forceSpareMember)
+		members = append(members, inTurnMember, param.ForceSpare)
 	}
 	return rpc.Method{
 		Name:   name,
 		Doc:    doc,
 		Access: rpc.Act,
-		Params: optionsParam(members...),
+		Params: param.Options(members...),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the result for each replica", Type: []ReplicaResult(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			view := o.scheduler.View()
@@ -134,16 +137,16 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
-			askMaster := func() ([]ReplicaResult, error) { return delegate[[]ReplicaResult](ctx, o, name, a...) }
-			if !optionValue[bool](a, hereMember.Name) && o.hasHiddenNodes(ctx) {
+			askMaster := func() ([]ReplicaResult, error) { return topology.Delegate[[]ReplicaResult](ctx, o.nodes, name, a...) }
+			if !param.Option[bool](a, hereMember.Name) && o.nodes.HasHiddenNodes(ctx) {
 				return askMaster()
 			}
 			return o.controlReplicas(ctx, view, cluster.ControlReplicas{
 				Verb:        verb,
 				Names:       names,
-				IsLocal:     optionValue[bool](a, hereMember.Name),
-				InTurn:      verb == cluster.VerbRestart && optionValue[bool](a, inTurnMember.Name),
-				IsForced:    verb == cluster.VerbRestart && optionValue[bool](a, forceSpareMember.Name),
+				IsLocal:     param.Option[bool](a, hereMember.Name),
+				InTurn:      verb == cluster.VerbRestart && param.Option[bool](a, inTurnMember.Name),
+				IsForced:    verb == cluster.VerbRestart && param.Option[bool](a, param.ForceSpare.Name),
 				Wait:        true,
 				ChecksPages: true,
 			}, askMaster)
@@ -163,7 +166,7 @@ func (o *operations) controlReplicas(
 	}
 	outcomes := result.([]cluster.ReplicaOutcome)
 	hasBadPage := slices.ContainsFunc(outcomes, func(o cluster.ReplicaOutcome) bool { return o.Gate().HasFailed })
-	if !hasBadPage && isRepeatable(view, request, outcomes) && o.hasHiddenNodes(ctx) {
+	if !hasBadPage && isRepeatable(view, request, outcomes) && o.nodes.HasHiddenNodes(ctx) {
 		return askMaster()
 	}
 	for i, outcome := range outcomes {
@@ -189,7 +192,7 @@ func (o *operations) controlReplicas(
 // permittedReplicaNames returns the value of replicaNamesMember. If the caller may access only a part of a group, it
 // replaces the name of the group or of a program with the names of the permitted replicas.
 func permittedReplicaNames(view *cluster.View, client caller.Caller, a rpc.Args) (names []process.Namespec, err error) {
-	for _, text := range slices.Compact(slices.Sorted(slices.Values(optionTexts(a, replicaNamesMember.Name)))) {
+	for _, text := range slices.Compact(slices.Sorted(slices.Values(param.OptionTexts(a, replicaNamesMember.Name)))) {
 		name := process.ParseNamespec(text)
 		if client.MayAccessAll(name.Group) {
 			names = append(names, name)
@@ -202,7 +205,7 @@ func permittedReplicaNames(view *cluster.View, client caller.Caller, a rpc.Args)
 			}
 		}
 		if len(names) == before {
-			return nil, outOfScopeFault(text)
+			return nil, faults.OutOfScope(text)
 		}
 	}
 	if names == nil {
@@ -218,7 +221,7 @@ func newReplicaResults(view *cluster.View, outcomes []cluster.ReplicaOutcome) []
 	for len(outcomes) > 0 {
 		first, count := outcomes[0], 1
 		p, _ := view.FindReplicas(first.Program)
-		for p != nil && isSingleJob(p) && count < len(outcomes) && outcomes[count].Program == first.Program {
+		for p != nil && listing.IsSingleJob(p) && count < len(outcomes) && outcomes[count].Program == first.Program {
 			count++
 		}
 		result := newProcessResult(first.Name.Group, first.Name.Process, cluster.CombineOutcomes(outcomes[:count]))
@@ -229,4 +232,23 @@ func newReplicaResults(view *cluster.View, outcomes []cluster.ReplicaOutcome) []
 		}
 	}
 	return results
+}
+
+// isRepeatable reports whether a request is a rolling restart that failed only because of a cut link. Such a restart
+// causes no outage, so the Master can repeat it, unless it includes a manual task, which must not run twice.
+func isRepeatable(v *cluster.View, request cluster.ControlReplicas, outcomes []cluster.ReplicaOutcome) bool {
+	isCutShort := false
+	for _, outcome := range outcomes {
+		failure, hasFailed := errors.AsType[*cluster.RequestError](outcome.Err)
+		switch p := v.Program(outcome.Program); {
+		case p == nil || p.IsManualTask:
+			return false
+		case !hasFailed:
+		case outcome.IsBehindCut:
+			isCutShort = true
+		case failure.Reason != cluster.StillRunning:
+			return false
+		}
+	}
+	return isCutShort && request.InTurn && !request.IsLocal
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/state/history/crash"
@@ -18,12 +19,12 @@ const crashReportTimeout = 5 * time.Second
 func (o *operations) adviseOnConflict(ctx context.Context, r cluster.ReplicaView, failed *cluster.ProcessInfo) string {
 	ctx, cancel := transit.WithTimeout(ctx, crashReportTimeout)
 	defer cancel()
-	t := target{name: r.Nick}
+	t := topology.Target{Name: r.Nick}
 	if r.Identifier != o.scheduler.View().Self.Identifier {
-		t.identifier = r.Identifier
+		t.Identifier = r.Identifier
 	}
 	var report crash.Report
-	value, err := o.callOn(ctx, t, "ops.crash", []any{failed.Namespec().String()})
+	value, err := o.nodes.CallOn(ctx, t, "ops.crash", []any{failed.Namespec().String()})
 	if err == nil {
 		err = rpc.Assign(&report, value)
 	}

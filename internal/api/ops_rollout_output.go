@@ -3,7 +3,9 @@ package api
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -14,7 +16,7 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 		Doc: "Wait as ops.rollout does, but also return when the commands of the release print more output. " +
 			"Only callers who may deploy the release get the output.",
 		Access: rpc.Read,
-		Params: optionsParam(
+		Params: param.Options(
 			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of the release"},
 			rpc.Param{
 				Name: "serial",
@@ -30,18 +32,18 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 		),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, new output, and a cursor", Type: ops.RolloutOutput{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			name := optionValue[string](a, "release")
+			name := param.Option[string](a, "release")
 			if caller.From(ctx).Programs != "" {
 				if name == "" {
-					return nil, outOfScopeFault("a release without a name")
+					return nil, faults.OutOfScope("a release without a name")
 				}
 				if _, err := r.Releases(ctx, []string{name}); err != nil {
 					return nil, err
 				}
 			}
-			serial := optionValue[int](a, "serial")
-			seen := optionValue[int](a, "seen")
-			return r.FollowOutput(ctx, name, serial, seen, optionValue[string](a, "cursor"))
+			serial := param.Option[int](a, "serial")
+			seen := param.Option[int](a, "seen")
+			return r.FollowOutput(ctx, name, serial, seen, param.Option[string](a, "cursor"))
 		},
 	}
 }

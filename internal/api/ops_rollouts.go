@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -217,8 +219,8 @@ func parseRolloutOptions(a rpc.Args, defaultSoak int) (RolloutOptions, error) {
 	if !hasSoak {
 		soak = defaultSoak
 	}
-	o, err := NewRolloutOptions(optionValue[string](a, "first"), parallel.(int), soak.(int),
-		optionValue[bool](a, "without_missing"))
+	o, err := NewRolloutOptions(param.Option[string](a, "first"), parallel.(int), soak.(int),
+		param.Option[bool](a, "without_missing"))
 	o.HasParallel = hasParallel
 	o.HasSoak = hasSoak
 	return o, err
@@ -230,7 +232,7 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 		Name:   "ops.rollout",
 		Doc:    "Wait up to 20 seconds until a roll-out has new progress lines or has ended.",
 		Access: rpc.Read,
-		Params: optionsParam(rpc.Param{
+		Params: param.Options(rpc.Param{
 			Name:    "set",
 			Kind:    rpc.String,
 			Default: rollout.MainSet,
@@ -245,20 +247,20 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many progress lines the client has already received"}),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its progress lines so far", Type: ops.Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			subject := rollout.NewSubject(rollout.Set, optionValue[string](a, "set"))
-			release := optionValue[string](a, "release")
+			subject := rollout.NewSubject(rollout.Set, param.Option[string](a, "set"))
+			release := param.Option[string](a, "release")
 			if release != "" {
 				subject = rollout.NewSubject(rollout.Release, release)
 			}
 			if caller.From(ctx).Programs != "" {
 				if release == "" {
-					return nil, outOfScopeFault(string(subject))
+					return nil, faults.OutOfScope(string(subject))
 				}
 				if _, err := r.Releases(ctx, []string{release}); err != nil {
 					return nil, err
 				}
 			}
-			return r.Follow(ctx, subject, optionValue[int](a, "serial"), optionValue[int](a, "seen"))
+			return r.Follow(ctx, subject, param.Option[int](a, "serial"), param.Option[int](a, "seen"))
 		},
 	})
 }

@@ -4,11 +4,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestRolloutOptionsTellDefaultsFromChoices(t *testing.T) {
-	method := rpc.Method{Params: optionsParam(rolloutMembers(DefaultSoak)...)}
+	method := rpc.Method{Params: param.Options(rolloutMembers(DefaultSoak)...)}
 	for _, tt := range []struct {
 		given rpc.Member
 		want  RolloutOptions

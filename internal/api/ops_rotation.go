@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -24,15 +25,15 @@ func rotateAuthorityMethod(rotator AuthorityRotator, certificates Certificates) 
 		Doc: "Replace the cluster's certificate authority, all node certificates and the ordered certificates of " +
 			"domains, without disconnecting any node.",
 		Access: rpc.Admin,
-		Params: optionsParam(
+		Params: param.Options(
 			rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "leave out the members that are absent"},
 			rpc.Param{Name: "prepare", Kind: rpc.Boolean, Doc: "only create the authority, so that the caller can trust it first"},
 			rpc.Param{Name: "authority", Kind: rpc.String, Doc: "install the authority that this node has prepared, by its fingerprint"},
 		),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the new authority, and the nodes that it concerns", Type: ops.Rotation{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			force, prepare := optionValue[bool](a, "force"), optionValue[bool](a, "prepare")
-			authority := optionValue[string](a, "authority")
+			force, prepare := param.Option[bool](a, "force"), param.Option[bool](a, "prepare")
+			authority := param.Option[string](a, "authority")
 			if authority != "" && (force || prepare) {
 				return nil, rpc.NewFault(rpc.IncorrectParameters, "authority cannot be combined with force or prepare")
 			}

@@ -8,7 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -32,7 +36,7 @@ func (o *operations) scaleMethod() rpc.Method {
 		Doc: "Set the number of replicas of programs, and wait until they are RUNNING. " +
 			"The new count is kept even if replicas fail.",
 		Access: rpc.Act,
-		Params: optionsParam(countsMember),
+		Params: param.Options(countsMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the old and new count of each program", Type: []ops.ScaledProgram(nil)},
 		Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.scale(ctx, a) },
 	}
@@ -45,11 +49,11 @@ func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ops.ScaledProgram
 	}
 	for _, count := range counts {
 		if !caller.From(ctx).MayAccessAll(count.Program.Group) {
-			return nil, outOfScopeFault(count.Program.Group + ":*")
+			return nil, faults.OutOfScope(count.Program.Group + ":*")
 		}
 	}
-	if o.hasHiddenNodes(ctx) {
-		return delegate[[]ops.ScaledProgram](ctx, o, scaleMethod, a...)
+	if o.nodes.HasHiddenNodes(ctx) {
+		return topology.Delegate[[]ops.ScaledProgram](ctx, o.nodes, scaleMethod, a...)
 	}
 	result, err := o.scheduler.Ask(ctx, cluster.Scale{Counts: counts})
 	if err != nil {
@@ -73,7 +77,7 @@ func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ops.ScaledProgram
 
 // parseCounts returns the value of countsMember. The scheduler checks the names and the range of the counts.
 func parseCounts(a rpc.Args) (counts []cluster.ReplicaCount, err error) {
-	for _, text := range optionTexts(a, countsMember.Name) {
+	for _, text := range param.OptionTexts(a, countsMember.Name) {
 		at := strings.LastIndexByte(text, '=')
 		value := text[at+1:]
 		count, err := strconv.Atoi(value)
@@ -111,7 +115,7 @@ func (o *operations) rebalanceMethod() rpc.Method {
 		Name:   rebalanceMethod,
 		Doc:    "Move replicas, one at a time, until their counts on the nodes differ by at most one.",
 		Access: rpc.Act,
-		Params: optionsParam(applicationsMember),
+		Params: param.Options(applicationsMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the replicas that have moved", Type: []ops.ReplicaMove(nil)},
 		Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.rebalance(ctx, a) },
 	}
@@ -127,8 +131,8 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 	if err != nil || len(names) == 0 {
 		return moves, err
 	}
-	if o.hasHiddenNodes(ctx) {
-		return delegate[[]ops.ReplicaMove](ctx, o, rebalanceMethod, a...)
+	if o.nodes.HasHiddenNodes(ctx) {
+		return topology.Delegate[[]ops.ReplicaMove](ctx, o.nodes, rebalanceMethod, a...)
 	}
 	warnings := map[departure][]string{}
 	for _, name := range names {
@@ -148,7 +152,7 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 		delete(warnings, left)
 	}
 	if err != nil && len(moves) > 0 {
-		fault := rpc.AsFault(asFault(err))
+		fault := rpc.AsFault(faults.From(err))
 		err = &rpc.Fault{Code: fault.Code, Text: fmt.Sprintf("%s; replicas moved before that: %d", fault.Text, len(moves))}
 	}
 	return moves, err
@@ -195,10 +199,10 @@ func applicationsToRebalance(view *cluster.View, client caller.Caller, a rpc.Arg
 	isForbidden := func(name string) bool { return !client.MayAccessAll(name) }
 	names := applicationNames(a)
 	if len(names) == 0 {
-		return slices.DeleteFunc(replicatedApplications(view), isForbidden), nil
+		return slices.DeleteFunc(listing.ReplicatedApplications(view), isForbidden), nil
 	}
 	if i := slices.IndexFunc(names, isForbidden); i >= 0 {
-		return nil, outOfScopeFault(names[i] + ":*")
+		return nil, faults.OutOfScope(names[i] + ":*")
 	}
 	return names, nil
 }

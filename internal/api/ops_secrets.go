@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config"
@@ -34,7 +35,7 @@ func (o *operations) secretMethods() []rpc.Method {
 			Name:   secretSetMethod,
 			Doc:    "Set a secret variable for all programs and commands of an app. It applies from their next start.",
 			Access: rpc.Act,
-			Params: []rpc.Param{applicationParam, variable, value},
+			Params: []rpc.Param{param.Application, variable, value},
 			Result: change,
 			Fn:     o.setSecret,
 		},
@@ -43,7 +44,7 @@ func (o *operations) secretMethods() []rpc.Method {
 			Doc:    "Set all variables of a dotenv file as secrets of an app, or none of them. Other secrets stay.",
 			Access: rpc.Act,
 			Params: []rpc.Param{
-				applicationParam,
+				param.Application,
 				{Name: "text", Kind: rpc.String, Secret: true, Doc: "the content of the file"},
 				{Name: "path", Kind: rpc.String, Optional: true, Default: ".env", Doc: "name of the file in messages"},
 			},
@@ -54,7 +55,7 @@ func (o *operations) secretMethods() []rpc.Method {
 			Name:   secretListMethod,
 			Doc:    "List the secrets of an app, without their values.",
 			Access: rpc.Read,
-			Params: []rpc.Param{applicationParam},
+			Params: []rpc.Param{param.Application},
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the secrets, sorted by name", Type: []ops.SecretInfo(nil)},
 			Fn:     o.listSecrets,
 		},
@@ -62,7 +63,7 @@ func (o *operations) secretMethods() []rpc.Method {
 			Name:   secretRemoveMethod,
 			Doc:    "Remove a secret of an app. Running programs keep it until their next start.",
 			Access: rpc.Act,
-			Params: []rpc.Param{applicationParam, variable},
+			Params: []rpc.Param{param.Application, variable},
 			Result: change,
 			Fn:     o.removeSecret,
 		},
@@ -194,7 +195,7 @@ func (o *operations) authorizeSecretChange(ctx context.Context, app string, isDe
 		return err
 	}
 	actions := map[string]Action{}
-	for identifier := range allNodes(call{view: o.view()}) {
+	for identifier := range allNodes(call{view: o.nodes.View()}) {
 		actions[identifier] = action
 	}
 	return o.authorizeOnNodes(ctx, actions)
@@ -232,7 +233,7 @@ func checkForwardable(method string, args rpc.Args) error {
 		for _, entry := range args.Array(0) {
 			call, _ := entry.(rpc.Map)
 			name, _ := call.Get("methodName")
-			methods = append(methods, asText(name))
+			methods = append(methods, param.Text(name))
 		}
 	}
 	for _, name := range methods {

@@ -5,7 +5,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -25,7 +27,7 @@ func (o *operations) sequenceMethods() []rpc.Method {
 		Doc: "Stop, start or restart processes of one application in the order of its rules. " +
 			"A start obeys wait_exit, required and the starting failure strategy.",
 		Access: rpc.Act,
-		Params: optionsParam(
+		Params: param.Options(
 			rpc.Param{Name: "verb", Kind: rpc.String, Doc: "start, stop or restart"},
 			rpc.Param{Name: "names", Kind: rpc.Array, Doc: "processes that are neither replicas nor jobs"},
 			rpc.Param{Name: "on", Kind: rpc.Array, Doc: "for each name, the nick of its node, or empty for any"},
@@ -43,7 +45,7 @@ func (o *operations) runSequence(ctx context.Context, a rpc.Args) (any, error) {
 	if err := rpc.Assign(&options, a.Struct(0)); err != nil {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
-	view := o.view()
+	view := o.nodes.View()
 	request, err := parseSequence(view, caller.From(ctx), options)
 	if err != nil {
 		return nil, err
@@ -87,7 +89,7 @@ func parseSequence(
 		ns := process.ParseNamespec(name)
 		switch {
 		case !client.MayAccess(ns.String()):
-			return request, outOfScopeFault(name)
+			return request, faults.OutOfScope(name)
 		case ns.Group != request.Application:
 			return request, rpc.NewFault(rpc.IncorrectParameters, "all names must belong to one application")
 		case !view.Process(ns).FollowsSequence():

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/rpc"
@@ -18,7 +19,7 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 		Name:   ops.SequenceResultMethod,
 		Doc:    "Wait until no node is running the start sequence of a managed application, and return its result.",
 		Access: rpc.Read,
-		Params: []rpc.Param{applicationParam},
+		Params: []rpc.Param{param.Application},
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the result of the sequence", Type: ops.SequenceResult{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			progress, err := o.awaitSequence(ctx, a.String(0))
@@ -41,7 +42,7 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 
 // awaitSequence returns the final progress of the start sequence of an application.
 func (o *operations) awaitSequence(ctx context.Context, name string) (cluster.SequenceProgress, error) {
-	progress, err := readSequenceProgress(o.view(), name)
+	progress, err := readSequenceProgress(o.nodes.View(), name)
 	if err != nil || isSequenceFinal(progress) {
 		return progress, err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/transit"
@@ -31,7 +32,7 @@ func (o *operations) sequenceEvents(ctx context.Context, result cluster.Sequence
 	}
 	for _, outcome := range result.Starts {
 		event := newResultEvent(ops.Start, outcome.Process, o.startError(ctx, outcome))
-		if node := o.view().Instance(outcome.Node); node != nil && outcome.Status == cluster.SequenceSucceeded {
+		if node := o.nodes.View().Instance(outcome.Node); node != nil && outcome.Status == cluster.SequenceSucceeded {
 			event.Node = cmp.Or(node.Nick, node.Identifier)
 		}
 		events = append(events, event)
@@ -48,7 +49,7 @@ func (o *operations) sequenceEvents(ctx context.Context, result cluster.Sequence
 func newResultEvent(verb ops.Verb, ns process.Namespec, err error) ops.Event {
 	event := ops.Event{Kind: ops.EventResult, Verb: verb, Name: ns.String(), Status: rpc.Success, Text: "OK"}
 	if err != nil {
-		fault := rpc.AsFault(asFault(withSubject(event.Name, err)))
+		fault := rpc.AsFault(faults.From(faults.WithSubject(event.Name, err)))
 		event.Status, event.Text = fault.Code, fault.Text
 	}
 	return event
@@ -74,7 +75,7 @@ func (o *operations) readSpawnError(ctx context.Context, outcome cluster.Sequenc
 	switch outcome.Node {
 	case "":
 		return process.Info{}
-	case o.view().Self.Identifier:
+	case o.nodes.View().Self.Identifier:
 		p, _ := o.sup.Process(outcome.Process) // A removed process has no spawn error.
 		return p.Info
 	}

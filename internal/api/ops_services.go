@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
@@ -17,7 +18,7 @@ func (o *operations) servicesMethod() rpc.Method {
 		Name:   "ops.services",
 		Doc:    "List the endpoints of services in the whole cluster.",
 		Access: rpc.Read,
-		Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; by default, all"},
+		Params: param.Options(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; by default, all"},
 			rpc.Param{
 				Name: "format",
 				Kind: rpc.String,
@@ -29,8 +30,8 @@ func (o *operations) servicesMethod() rpc.Method {
 			Type: []discovery.Endpoint(nil),
 		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			found, err := o.endpoints(caller.From(ctx), optionValue[[]any](a, "names"))
-			switch format := optionValue[string](a, "format"); {
+			found, err := o.endpoints(caller.From(ctx), param.Option[[]any](a, "names"))
+			switch format := param.Option[string](a, "format"); {
 			case err != nil || format == "":
 				return found, err
 			case format != "prometheus":
@@ -49,13 +50,13 @@ func (o *operations) endpoints(client caller.Caller, wanted []any) ([]discovery.
 	services := snapshot.Services
 	var names []string
 	for _, name := range wanted {
-		if snapshot.IsUnknown(asText(name)) {
-			return nil, unknownEndpoints(asText(name))
+		if snapshot.IsUnknown(param.Text(name)) {
+			return nil, unknownEndpoints(param.Text(name))
 		}
-		if _, known := services[asText(name)]; !known {
-			return nil, rpc.NewFault(rpc.BadName, asText(name))
+		if _, known := services[param.Text(name)]; !known {
+			return nil, rpc.NewFault(rpc.BadName, param.Text(name))
 		}
-		names = append(names, asText(name))
+		names = append(names, param.Text(name))
 	}
 	if names == nil {
 		names = slices.Collect(maps.Keys(services))

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/rpc"
@@ -23,7 +24,7 @@ type SetRequest struct {
 }
 
 func setMethods(r Rollouts) []rpc.Method {
-	params := append(optionsParam(append(rolloutMembers(DefaultSoak),
+	params := append(param.Options(append(rolloutMembers(DefaultSoak),
 		rpc.Param{Name: "set", Kind: rpc.String, Default: rollout.MainSet, Doc: "the name of the set"},
 		rpc.Param{
 			Name:    "back",
@@ -99,9 +100,9 @@ const noRollback = -1
 
 func parseSetRequest(a rpc.Args) (q SetRequest, err error) {
 	q = SetRequest{
-		Name:       optionValue[string](a, "set"),
-		RollbackTo: optionValue[int](a, "back"),
-		Plan:       optionValue[string](a, "plan"),
+		Name:       param.Option[string](a, "set"),
+		RollbackTo: param.Option[int](a, "back"),
+		Plan:       param.Option[string](a, "plan"),
 	}
 	q.RolloutOptions, err = parseRolloutOptions(a, DefaultSoak)
 	if err != nil {

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
@@ -22,7 +24,7 @@ func (o *operations) statusMethod() rpc.Method {
 		Name:   "ops.status",
 		Doc:    "Return the state and resource usage of processes.",
 		Access: rpc.Read,
-		Params: optionsParam(namesMember, managedStatusMember),
+		Params: param.Options(namesMember, managedStatusMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "each process, by group and name", Type: []ops.ProcessStatus(nil)},
 		Fn:     func(_ context.Context, a rpc.Args) (any, error) { return o.status(a) },
 	},
@@ -30,7 +32,7 @@ func (o *operations) statusMethod() rpc.Method {
 }
 
 func (o *operations) status(a rpc.Args) ([]ops.ProcessStatus, error) {
-	wantsManaged := optionValue[bool](a, managedStatusMember.Name)
+	wantsManaged := param.Option[bool](a, managedStatusMember.Name)
 	names, err := o.selectNames(a, func(name string) bool { return wantsManaged && o.inCluster(name) })
 	if err != nil {
 		return nil, err
@@ -39,14 +41,14 @@ func (o *operations) status(a rpc.Args) ([]ops.ProcessStatus, error) {
 		return o.managedStatus(names), nil
 	}
 	now, all := time.Now(), []ops.ProcessStatus{}
-	var standby standbyJobs
-	if len(optionTexts(a, namesMember.Name)) == 0 {
-		standby = localStandbyJobs(o.view())
+	var standby listing.StandbyJobs
+	if len(param.OptionTexts(a, namesMember.Name)) == 0 {
+		standby = listing.LocalStandbyJobs(o.nodes.View())
 	}
 	var targets []stats.Target
 	for _, p := range o.sup.Processes() {
 		i := &p.Info
-		if name := i.Namespec().String(); names.Has(name) && !standby.hides(i.Namespec(), i.State) {
+		if name := i.Namespec().String(); names.Has(name) && !standby.Hides(i.Namespec(), i.State) {
 			s := ops.ProcessStatus{
 				ProcessInfo: withCatchUp(newProcessInfo(i, now), o.catchUp),
 				Node:        o.history.Node(),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -28,7 +29,7 @@ func newTokenParams(more ...rpc.Param) []rpc.Param {
 		{Name: "programs", Kind: rpc.Array, Doc: "name patterns of the processes that the token can access"},
 		{Name: "expires", Kind: rpc.String, Doc: "how long the token is valid (3s, 12h, 30d)"},
 	}
-	return append([]rpc.Param{tokenNameParam}, optionsParam(append(options, more...)...)...)
+	return append([]rpc.Param{tokenNameParam}, param.Options(append(options, more...)...)...)
 }
 
 func (o *operations) tokenMethods() []rpc.Method {
@@ -45,10 +46,10 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Name:   "ops.token_list",
 			Doc:    "List the API tokens.",
 			Access: rpc.Admin,
-			Params: optionsParam(rpc.Param{Name: "join_tokens", Kind: rpc.Boolean, Doc: "also list the join tokens"}),
+			Params: param.Options(rpc.Param{Name: "join_tokens", Kind: rpc.Boolean, Doc: "also list the join tokens"}),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []ops.TokenInfo(nil)},
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
-				if optionValue[bool](a, "join_tokens") {
+				if param.Option[bool](a, "join_tokens") {
 					return append(o.listTokens(), o.listJoinTokens()...), nil
 				}
 				return o.listTokens(), nil
@@ -60,7 +61,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Access: rpc.Admin,
 			Params: append(
 				[]rpc.Param{{Name: "name", Kind: rpc.String, Doc: "a name, or the token, login string or join token itself"}},
-				optionsParam(rpc.Param{Name: "report", Kind: rpc.Boolean, Doc: "return what descends from the token"})...),
+				param.Options(rpc.Param{Name: "report", Kind: rpc.Boolean, Doc: "return what descends from the token"})...),
 			Result: rpc.Result{
 				Kind: rpc.Boolean,
 				Type: false,
@@ -148,7 +149,7 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, invalid("role: " + t.Role + " is not one of " + strings.Join(config.Roles, ", "))
 	}
 	for _, p := range option("programs").([]any) {
-		text := strings.TrimSpace(asText(p))
+		text := strings.TrimSpace(param.Text(p))
 		// An empty pattern is rejected, because it would grant access to all programs.
 		if text == "" {
 			return nil, invalid("programs: the value must be a list of strings")

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
@@ -92,12 +94,12 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	switch {
 	case isApp:
 		e = o.explainApp(ctx, name, view.ProgramsOf(name))
-	case namesApplication(o.view(), name):
+	case listing.NamesApplication(o.nodes.View(), name):
 		e, isApp = o.explainManagedApplication(ctx, name), true
 	case program != nil:
 		e, err = o.explainReplicas(ctx, ns, program)
 	default:
-		e, err = o.topology.explainEverywhere(ctx, o, name)
+		e, err = o.explainEverywhere(ctx, name)
 	}
 	list := <-listed
 	if err != nil {
@@ -111,7 +113,7 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 		e.problems, e.leadsWithProblems = list.OfApp(name), true
 	case program != nil && ns == program.Name:
 		e.problems, e.leadsWithProblems = list.OfProgram(program), e.name == ns.String()
-	case o.view().Process(ns) == nil && len(o.view().Resolve(name)) == 1:
+	case o.nodes.View().Process(ns) == nil && len(o.nodes.View().Resolve(name)) == 1:
 		e.problems = list.OfNode(e.name)
 	default:
 		e.problems = list.OfProcess(e.name)
@@ -124,11 +126,11 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	}
 	isAppOrProgram := isApp || program != nil
 	if isAppOrProgram && e.state != process.Running.String() {
-		e.addReason(explainClusterWait(o.view(), o.clusterOptions))
+		e.addReason(explainClusterWait(o.nodes.View(), o.clusterOptions))
 	}
 	e.addUnknown(list.Unknown)
 	if program != nil {
-		if next := nextRun(program.Replicas); next != 0 {
+		if next := listing.NextRun(program.Replicas); next != 0 {
 			e.add(whyNextRun, "its next run is scheduled for "+formatTime(time.Unix(next, 0), time.Now()))
 		}
 	}
@@ -164,8 +166,16 @@ func (o *operations) describeInheritedDirectory(ns process.Namespec) []string {
 	return []string{"its working directory is " + directory + ", because it has no option directory"}
 }
 
-// explainEverywhere explains a process of this daemon, which is the only node.
-func (standalone) explainEverywhere(ctx context.Context, o *operations, name string) (explanation, error) {
+// explainEverywhere explains a process with the knowledge of all nodes.
+func (o *operations) explainEverywhere(ctx context.Context, name string) (explanation, error) {
+	if o.cluster == nil {
+		return o.explainStandalone(ctx, name)
+	}
+	return o.explainInCluster(ctx, name)
+}
+
+// explainStandalone explains a process of this daemon, which is the only node.
+func (o *operations) explainStandalone(ctx context.Context, name string) (explanation, error) {
 	ns := process.ParseNamespec(name)
 	e, exists := o.describeLocally(ctx, ns)
 	if !exists {
@@ -175,12 +185,12 @@ func (standalone) explainEverywhere(ctx context.Context, o *operations, name str
 	return e, nil
 }
 
-// explainEverywhere merges what all nodes know about a process. If no node has the process, name refers to a node.
-func (c clustered) explainEverywhere(ctx context.Context, o *operations, name string) (explanation, error) {
+// explainInCluster merges what all nodes know about a process. If no node has the process, name refers to a node.
+func (o *operations) explainInCluster(ctx context.Context, name string) (explanation, error) {
 	ns, now := process.ParseNamespec(name), time.Now()
 	e, exists := o.describeLocally(ctx, ns)
 	e.namesNodes = true
-	view := c.view()
+	view := o.nodes.View()
 	clusterProcess := view.Process(ns)
 	if clusterProcess == nil && !exists {
 		return o.explainNode(ctx, view, name, now)
@@ -190,16 +200,16 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 		view = view.WithVerdicts()
 	}
 	// The name "all" is always valid, so the error can be ignored.
-	others, _ := o.resolveTargets([]any{"all"})
-	others = slices.DeleteFunc(others, func(t target) bool { return t.identifier == "" })
+	others, _ := o.nodes.ResolveTargets([]any{"all"})
+	others = slices.DeleteFunc(others, func(t topology.Target) bool { return t.Identifier == "" })
 	latest := newestChange(e.causes)
 	var running []string
 	if e.state == process.Running.String() {
 		running = append(running, o.history.Node())
 	}
-	var responders []target
+	var responders []topology.Target
 	notes := map[string][]ops.ConfigNote{o.history.Node(): e.notes}
-	for i, response := range o.callNodes(ctx, others, "ops.why", name, true) {
+	for i, response := range o.nodes.CallNodes(ctx, others, "ops.why", name, true) {
 		var other ops.Why[history.Record]
 		if response.Error != "" || rpc.Assign(&other, response.Value) != nil {
 			// Nodes that do not respond are skipped.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
@@ -25,10 +27,10 @@ type absentCopy struct {
 // findAbsentCopy returns the copy of p that determines its cluster-wide state, if that copy is on a remote node
 // that did not respond. Otherwise, or if p is nil, it returns nil. hasState is true if any responding node has
 // the process.
-func findAbsentCopy(view *cluster.View, p *cluster.ProcessView, responders []target, hasState bool) *absentCopy {
+func findAbsentCopy(view *cluster.View, p *cluster.ProcessView, responders []topology.Target, hasState bool) *absentCopy {
 	hasAnswered := func(identifier string) bool {
 		return identifier == view.Self.Identifier ||
-			slices.ContainsFunc(responders, func(t target) bool { return t.identifier == identifier })
+			slices.ContainsFunc(responders, func(t topology.Target) bool { return t.Identifier == identifier })
 	}
 	if p == nil || slices.ContainsFunc(p.Running, hasAnswered) {
 		return nil
@@ -85,7 +87,7 @@ func (c *absentCopy) explainStay(view *cluster.View, p *cluster.ProcessView) []s
 	if !isLost || !isService || !stays || !p.Desired || doctor.IsStartPending(view.Verdict(p)) {
 		return nil
 	}
-	node := nameNode(view, c.node.Identifier)
+	node := listing.NameNode(view, c.node.Identifier)
 	return []string{
 		"it does not move, because its running_failure_strategy is CONTINUE; RESTART_PROCESS would move it",
 		"it starts again when " + node + " returns, and it may still run there if only the daemon has died",
@@ -94,12 +96,12 @@ func (c *absentCopy) explainStay(view *cluster.View, p *cluster.ProcessView) []s
 
 // findLoss returns the history record of the current outage of a node, or an empty list. The node that was the
 // Master at that time wrote the record, so findLoss also queries the peers.
-func (o *operations) findLoss(ctx context.Context, node *cluster.InstanceView, peers []target) []history.Record {
+func (o *operations) findLoss(ctx context.Context, node *cluster.InstanceView, peers []topology.Target) []history.Record {
 	if node.DownReason.Kind != cluster.WasLost {
 		return nil
 	}
 	records := o.findCauses(ctx, node.Nick)
-	for _, response := range o.callNodes(ctx, peers, "ops.why", node.Nick, true) {
+	for _, response := range o.nodes.CallNodes(ctx, peers, "ops.why", node.Nick, true) {
 		var other Why
 		if response.Error == "" && rpc.Assign(&other, response.Value) == nil {
 			history.FillLegacyEvents(other.Causes)

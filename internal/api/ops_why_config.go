@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -37,7 +38,7 @@ func (o *operations) reviewConfig(ctx context.Context, name string) []ops.Config
 	}
 	ctx, cancel := context.WithTimeout(ctx, configReviewTimeout)
 	defer cancel()
-	review := configReview{sup: o.sup, name: name, client: caller.From(ctx), maySeeSecrets: MaySeeSecrets(ctx)}
+	review := configReview{sup: o.sup, name: name, client: caller.From(ctx), maySeeSecrets: faults.MaySeeSecrets(ctx)}
 	found := make(chan []ops.ConfigNote, 1)
 	select {
 	case o.configReviewSlot <- struct{}{}:

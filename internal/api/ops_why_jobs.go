@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/clusterjobs"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -17,8 +18,8 @@ func (o *operations) explainStoppedSchedule(ns process.Namespec) []string {
 	}
 	p, err := o.sup.Process(ns)
 	isStoppedHere := err == nil && p.Spec.RunsOnSchedule() && !p.Info.Disabled && p.Info.NextRun.IsZero()
-	nodes := findPeersWithStoppedSchedule(o.view(), ns)
-	if isStoppedHere && len(o.view().Instances) <= 1 {
+	nodes := findPeersWithStoppedSchedule(o.nodes.View(), ns)
+	if isStoppedHere && len(o.nodes.View().Instances) <= 1 {
 		return []string{"its schedule is stopped: supervisorctl start " + ns.String() + " runs it and resumes the schedule"}
 	}
 	if isStoppedHere {
@@ -38,7 +39,7 @@ func findPeersWithStoppedSchedule(view *cluster.View, ns process.Namespec) (nick
 	if job == nil || !job.RunsOnSchedule() {
 		return nil
 	}
-	for _, node := range nodesOfJob(view, job) {
+	for _, node := range clusterjobs.Nodes(view, job) {
 		if node != view.Self && job.At(node.Identifier).NextRun == 0 {
 			nicks = append(nicks, cmp.Or(node.Nick, node.Identifier))
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/state/history"
 )
@@ -60,7 +61,7 @@ func (e *explanation) setState(state string, summary ...string) {
 
 // render returns the result of ops.why. asked is the subject as the user has named it.
 func (e explanation) render(asked string, now time.Time) Why {
-	w := Why{Name: e.name, State: e.state, Causes: e.causes, Problems: newProblems(e.problems), Notes: e.notes}
+	w := Why{Name: e.name, State: e.state, Causes: e.causes, Problems: listing.Problems(e.problems), Notes: e.notes}
 	e.lines = slices.Clip(e.lines)
 	for i := range w.Problems {
 		w.Problems[i].Hint = withoutReferral(w.Problems[i].Hint, doctor.WhyCommand(e.name))

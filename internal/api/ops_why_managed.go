@@ -1,12 +1,12 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/config"
@@ -27,7 +27,7 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 	if local.Info.State != process.Stopped || local.Spec.Replica != nil {
 		return idleReason{}
 	}
-	view, options := o.view(), o.clusterOptions
+	view, options := o.nodes.View(), o.clusterOptions
 	p, hasRules := view.Process(local.Info.Namespec()), o.hasRulesFiles()
 	isManaged := isManagedProcess(view, p)
 	if isManaged && len(p.Running) == 0 {
@@ -120,7 +120,7 @@ func explainClusterWait(view *cluster.View, options *cluster.Config) idleReason 
 func nameAwaitedNodes(view *cluster.View, options *cluster.Config) string {
 	var nicks []string
 	for _, identifier := range view.AwaitedNodes(options) {
-		nicks = append(nicks, nameNode(view, identifier))
+		nicks = append(nicks, listing.NameNode(view, identifier))
 	}
 	return strings.Join(nicks, ", ")
 }
@@ -161,7 +161,7 @@ func explainObstacle(view *cluster.View, p *cluster.ProcessView, options *cluste
 // another node, or when the cluster does not need it to run.
 func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
 	if len(p.Running) > 0 {
-		return idleReason{clause: "the cluster runs it on " + nameNode(view, p.Running[0])}
+		return idleReason{clause: "the cluster runs it on " + listing.NameNode(view, p.Running[0])}
 	}
 	verdict, latest := view.Verdict(p), doctor.LatestCopy(p)
 	app := view.Application(p.Namespec.Group)
@@ -170,7 +170,7 @@ func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
 	case verdict.Reason == plan.StoppedByUser:
 		return idleReason{clause: verdict.String(), advice: start}
 	case latest != nil:
-		return idleReason{clause: "it last ran on " + nameNode(view, latest.Identifier)}
+		return idleReason{clause: "it last ran on " + listing.NameNode(view, latest.Identifier)}
 	case verdict.Reason == plan.NotWanted && p.Rules.StartSequence <= 0:
 		return idleReason{
 			clause: "the rules give the program no start_sequence, so the cluster does not start it",
@@ -205,12 +205,4 @@ func describeNodeRule(view *cluster.View, p *cluster.ProcessView) []string {
 	}
 	return []string{"the rule identifiers allows only " + strings.Join(names, ", ") +
 		"; supvisors check --rule " + p.Namespec.String() + " shows where it is set"}
-}
-
-// nameNode returns the nick of a node, or else its identifier.
-func nameNode(view *cluster.View, identifier string) string {
-	if node := view.Instance(identifier); node != nil {
-		return cmp.Or(node.Nick, identifier)
-	}
-	return identifier
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -19,7 +20,7 @@ func (o *operations) explainReplicas(
 	ctx context.Context, name process.Namespec, p *cluster.ProgramView,
 ) (explanation, error) {
 	var replicas []cluster.ReplicaView
-	for _, r := range listedReplicas(p) {
+	for _, r := range listing.Replicas(p) {
 		if name == p.Name || name == r.Name {
 			replicas = append(replicas, r)
 		}
@@ -30,13 +31,13 @@ func (o *operations) explainReplicas(
 		e := explanation{name: name.String(), causes: o.findCauses(ctx, name.String())}
 		e.setState(state, lines...)
 		e.notes = o.reviewConfig(ctx, p.Name.String())
-		if len(o.view().Instances) > 1 {
+		if len(o.nodes.View().Instances) > 1 {
 			e.notes = ops.MergeConfigNotes(map[string][]ops.ConfigNote{o.history.Node(): e.notes})
 		}
 		return e, nil
 	}
 	// The name stands for one process name, about which the nodes know more than the scheduler does.
-	e, err := o.topology.explainEverywhere(ctx, o, replicas[0].Name.String())
+	e, err := o.explainEverywhere(ctx, replicas[0].Name.String())
 	if len(replicas) == 1 {
 		lines = []string{"its node is " + replicas[0].Nick}
 		if reason := replicas[0].Reason; reason != "" {
@@ -57,7 +58,7 @@ func (o *operations) explainApp(ctx context.Context, name string, programs []*cl
 		lines = []string{name + " has no version in use"}
 	}
 	for _, p := range programs {
-		replicas, isVisible := visibleReplicas(client, p)
+		replicas, isVisible := listing.VisibleReplicas(client, p)
 		if !isVisible {
 			continue
 		}
@@ -80,9 +81,9 @@ func summarizeReplicas(p *cluster.ProgramView, replicas []cluster.ReplicaView) (
 		return process.Stopped.String(), []string{p.Name.String() + " has no replicas"}
 	}
 	for _, r := range replicas {
-		lines = append(lines, describeCopy(r.Name, replicaState(r), r.Nick, r.Reason))
+		lines = append(lines, describeCopy(r.Name, listing.ReplicaState(r), r.Nick, r.Reason))
 		if state == "" || state == process.Running.String() {
-			state = replicaState(r)
+			state = listing.ReplicaState(r)
 		}
 	}
 	return state, lines

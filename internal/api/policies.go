@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
@@ -43,7 +44,7 @@ var policies = map[string]policy{
 	"ops.resumeJob":                 {affects: nodesOfNamedProcess},
 	"ops.upgrade":                   {needsVerifiedCaller: func(a rpc.Args) bool { return a.String(0) != "" }},
 	"ops.plan": {needsVerifiedCaller: func(a rpc.Args) bool {
-		return optionValue[string](a, "file") != ""
+		return param.Option[string](a, "file") != ""
 	}},
 
 	"supervisor.startProcess":      {affects: nodesOfNamedProcess, coversGroup: isWildcardGroup},
@@ -122,7 +123,7 @@ func nodesThatRunProcesses(c call) processesByNode {
 // nodesThatShareArgs returns the nodes that a local start with extra arguments affects. The cluster remembers
 // the arguments, and uses them on any node that restarts the process after a failure.
 func nodesThatShareArgs(c call) processesByNode {
-	if stringArg(c.method, c.args, argsParam.Name) == "" {
+	if stringArg(c.method, c.args, param.ExtraArgs.Name) == "" {
 		return nodesOfNamedProcess(c)
 	}
 	return nodesThatHaveProcesses(c)
@@ -131,13 +132,13 @@ func nodesThatShareArgs(c call) processesByNode {
 // processes returns the processes that the call names. It returns nil for an unknown name, which the method
 // handler reports later.
 func (c call) processes() []*cluster.ProcessView {
-	if name := stringArg(c.method, c.args, applicationParam.Name); name != "" {
+	if name := stringArg(c.method, c.args, param.Application.Name); name != "" {
 		if app := c.view.Application(name); app != nil {
 			return app.Processes
 		}
 		return nil
 	}
-	if name := stringArg(c.method, c.args, namespecParam.Name); name != "" {
+	if name := stringArg(c.method, c.args, param.Namespec.Name); name != "" {
 		found, _ := findProcesses(c.view, name)
 		return found
 	}
@@ -165,11 +166,4 @@ func (c call) candidates(regex string) (found []*cluster.ProcessView) {
 		}
 	}
 	return found
-}
-
-// isReachable reports whether a node may respond to a request, which means that it is not stopped, failed or
-// isolated.
-func isReachable(node *cluster.InstanceView) bool {
-	return node.State != cluster.InstanceStopped && node.State != cluster.InstanceFailed &&
-		node.State != cluster.InstanceIsolated
 }

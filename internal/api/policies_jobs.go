@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/clusterjobs"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -36,7 +38,7 @@ func nodesOfNamedProcess(c call) processesByNode {
 func (c call) nodesSharing(name process.Namespec) processesByNode {
 	nodes := processesByNode{}
 	nodes.addHolders(c.view, name, false)
-	for _, job := range clusterJobs(c.owners, c.view, name) {
+	for _, job := range clusterjobs.Leased(c.owners, c.view, name) {
 		nodes.addConfigured(c.view.Process(job))
 	}
 	return nodes
@@ -45,14 +47,14 @@ func (c call) nodesSharing(name process.Namespec) processesByNode {
 // coveredClusterJobs returns the jobs with a cluster-wide schedule in the groups that a call starts or stops.
 func (c call) coveredClusterJobs(p policy) (jobs []process.Namespec) {
 	for _, job := range c.view.Programs {
-		if isSingleJob(job) && p.coversGroup(c.args, job.Name.Group) {
+		if listing.IsSingleJob(job) && p.coversGroup(c.args, job.Name.Group) {
 			name := job.Options.ReplicaName(job.Name.Process, 0)
 			jobs = append(jobs, process.Namespec{Group: job.Name.Group, Process: name})
 		}
 	}
 	for _, app := range c.view.Applications {
 		if p.coversGroup(c.args, app.Name) {
-			jobs = append(jobs, clusterJobs(c.owners, c.view, process.Namespec{Group: app.Name})...)
+			jobs = append(jobs, clusterjobs.Leased(c.owners, c.view, process.Namespec{Group: app.Name})...)
 		}
 	}
 	return jobs

@@ -3,6 +3,8 @@ package api
 import (
 	"cmp"
 
+	"github.com/supvisors/supvisors/internal/api/listing"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -45,7 +47,7 @@ func nodesOfRebalance(c call) processesByNode {
 func (nodes processesByNode) addHolders(view *cluster.View, name process.Namespec, isLocal bool) {
 	for p, r := range replicasNamed(view, name) {
 		switch {
-		case isLocal && !isSingleJob(p):
+		case isLocal && !listing.IsSingleJob(p):
 		case r.Identifier == "":
 			nodes.addEligible(p, r.Name.String())
 		default:
@@ -58,14 +60,14 @@ func nodesOfReplicaControl(c call) processesByNode {
 	nodes := processesByNode{}
 	names, _ := permittedReplicaNames(c.view, caller.From(c.ctx), c.args)
 	for _, name := range names {
-		nodes.addHolders(c.view, name, optionValue[bool](c.args, hereMember.Name))
+		nodes.addHolders(c.view, name, param.Option[bool](c.args, hereMember.Name))
 	}
 	return nodes
 }
 
 // replicaHolders returns the nodes of the replicas that a call of a supvisors.* method names.
 func (c call) replicaHolders() processesByNode {
-	name := cmp.Or(stringArg(c.method, c.args, namespecParam.Name), stringArg(c.method, c.args, applicationParam.Name)+":*")
+	name := cmp.Or(stringArg(c.method, c.args, param.Namespec.Name), stringArg(c.method, c.args, param.Application.Name)+":*")
 	nodes := processesByNode{}
 	nodes.addHolders(c.view, process.ParseNamespec(name), false)
 	return nodes

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
@@ -29,11 +28,4 @@ func (o *operations) listCallerProblems(ctx context.Context) (list doctor.List) 
 		return !p.IsVisibleTo(client)
 	})
 	return list
-}
-
-func newProblems(found []doctor.Problem) (problems []ops.Problem) {
-	for _, p := range found {
-		problems = append(problems, newProblem(p))
-	}
-	return problems
 }

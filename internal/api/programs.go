@@ -9,7 +9,12 @@ import (
 	"syscall"
 	"weak"
 
+	"github.com/supvisors/supvisors/internal/api/clusterjobs"
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
@@ -22,7 +27,7 @@ const supervisorAPI = "3.0"
 
 // programs implements the RPC methods of the supervisor.* namespace.
 type programs struct {
-	topology topology
+	topology topology.Topology
 	sup      *supervisor.Supervisor
 	deps     Deps
 
@@ -37,7 +42,6 @@ func newPrograms(deps Deps) *programs {
 
 // These results and parameters are shared by several RPC methods.
 var (
-	alwaysTrue  = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false}
 	results     = rpc.Result{Kind: rpc.Array, Doc: "the outcome for each process", Type: []ops.ProcessResult(nil)}
 	differences = rpc.Result{
 		Kind: rpc.Array,
@@ -76,7 +80,7 @@ func (p *programs) daemonMethods() []rpc.Method {
 		Fn:     func(context.Context, rpc.Args) (any, error) { return supervisorAPI, nil },
 	}
 	return []rpc.Method{
-		version, alias("supervisor.getVersion", version),
+		version, param.Alias("supervisor.getVersion", version),
 		{
 			Name:   "supervisor.getSupervisorVersion",
 			Doc:    "Get the version of Supervisor that this daemon stands for.",
@@ -112,7 +116,7 @@ func (p *programs) daemonMethods() []rpc.Method {
 			Name:   "supervisor.shutdown",
 			Doc:    "Stop all processes and shut down the daemon.",
 			Access: rpc.Admin,
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				return p.requestShutdown(ctx, supervisor.Shutdown), nil
 			},
@@ -121,7 +125,7 @@ func (p *programs) daemonMethods() []rpc.Method {
 			Name:   "supervisor.restart",
 			Doc:    "Stop all processes and restart the daemon.",
 			Access: rpc.Admin,
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				if err := p.deps.CheckRestart(); err != nil {
 					return nil, err
@@ -137,7 +141,7 @@ func (p *programs) daemonMethods() []rpc.Method {
 				{Name: "type", Kind: rpc.String, Doc: "the type key of its header"},
 				{Name: "data", Kind: rpc.String, Secret: true, Doc: "its body"},
 			},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				p.sup.SendRemoteComm(a.String(0), a.String(1))
 				return true, nil
@@ -177,9 +181,9 @@ func (p *programs) groupMethods() []rpc.Method {
 			Doc:    "Make a group of the configuration active.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{groupName},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return true, withSubject(a.String(0), p.sup.AddGroup(ctx, a.String(0)))
+				return true, faults.WithSubject(a.String(0), p.sup.AddGroup(ctx, a.String(0)))
 			},
 		},
 		{
@@ -187,12 +191,12 @@ func (p *programs) groupMethods() []rpc.Method {
 			Doc:    "Make a group inactive whose processes have stopped.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{groupName},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if p.sup.CheckOwnedByFiles(a.String(0)) != nil { // Supervisor's client expects STILL_RUNNING.
-					return nil, withSubject(a.String(0), supervisor.ErrStillRunning)
+					return nil, faults.WithSubject(a.String(0), supervisor.ErrStillRunning)
 				}
-				return true, withSubject(a.String(0), p.sup.RemoveGroup(ctx, a.String(0)))
+				return true, faults.WithSubject(a.String(0), p.sup.RemoveGroup(ctx, a.String(0)))
 			},
 		},
 	}
@@ -214,7 +218,7 @@ func (p *programs) finishReread(c config.Changes, err error) (any, error) {
 func newProcessResult(group, name string, err error) ops.ProcessResult {
 	r := ops.ProcessResult{Name: name, Group: group, Status: rpc.Success, Description: "OK"}
 	if err != nil {
-		fault := rpc.AsFault(asFault(err))
+		fault := rpc.AsFault(faults.From(err))
 		r.Status = fault.Code
 		r.Description = fault.Text
 	}
@@ -225,7 +229,7 @@ func newProcessResult(group, name string, err error) ops.ProcessResult {
 // that prevented the operation, if any, and name is the name that the client passed.
 func (p *programs) convertResults(name string, list []supervisor.Result, err error) (any, error) {
 	if err != nil {
-		return nil, withSubject(name, err)
+		return nil, faults.WithSubject(name, err)
 	}
 	all := make([]ops.ProcessResult, len(list))
 	for i, r := range list {
@@ -238,16 +242,16 @@ func (p *programs) convertResults(name string, list []supervisor.Result, err err
 	return all, nil
 }
 
-// withLocation is like withSubject. If the process is unknown or stopped locally but runs on other nodes, the
-// error also names those nodes.
+// withLocation is like faults.WithSubject. If the process is unknown or stopped locally but runs on other nodes,
+// the error also names those nodes.
 func (p *programs) withLocation(name string, err error) error {
 	if !errors.Is(err, process.ErrNotRunning) && !errors.Is(err, supervisor.ErrBadName) {
-		return withSubject(name, err)
+		return faults.WithSubject(name, err)
 	}
-	view := p.topology.view()
+	view := p.topology.View()
 	clusterProcess := view.Process(process.ParseNamespec(name))
 	if clusterProcess == nil || len(clusterProcess.Running) == 0 {
-		return withSubject(name, err)
+		return faults.WithSubject(name, err)
 	}
 	var nodes []string
 	for _, identifier := range clusterProcess.Running {
@@ -258,7 +262,7 @@ func (p *programs) withLocation(name string, err error) error {
 	if len(nodes) > 0 {
 		name = ops.WithHint(name, "it runs on "+strings.Join(nodes, ", ")+": add --nodes "+strings.Join(nodes, ","))
 	}
-	return withSubject(name, err)
+	return faults.WithSubject(name, err)
 }
 
 // oneOrMany declares the result of a method that acts on one process, or on a whole group if the name is
@@ -277,7 +281,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Name:   "supervisor.startProcess",
 			Doc:    "Start a process. With group:* it does what startProcessGroup does.",
 			Access: rpc.Act,
-			Params: []rpc.Param{manyParam, waitParam},
+			Params: []rpc.Param{manyParam, param.Wait},
 			Result: oneOrMany,
 			Fn:     p.startProcess,
 		},
@@ -285,7 +289,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Name:   "supervisor.startProcessGroup",
 			Doc:    "Start all processes of a group that do not run. Of a job, only resume the schedule.",
 			Access: rpc.Act,
-			Params: []rpc.Param{groupName, waitParam},
+			Params: []rpc.Param{groupName, param.Wait},
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return p.startGroup(ctx, a.String(0), a.String(0), a.Bool(1))
@@ -295,7 +299,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Name:   "supervisor.startAllProcesses",
 			Doc:    "Start all processes that do not run. Of a job, only resume the schedule.",
 			Access: rpc.Act,
-			Params: []rpc.Param{waitParam},
+			Params: []rpc.Param{param.Wait},
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				list, err := p.sup.StartAll(ctx, a.Bool(0))
@@ -306,7 +310,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Name:   "supervisor.stopProcess",
 			Doc:    "Stop a process. With group:* it does what stopProcessGroup does.",
 			Access: rpc.Act,
-			Params: []rpc.Param{manyParam, waitParam},
+			Params: []rpc.Param{manyParam, param.Wait},
 			Result: oneOrMany,
 			Fn:     p.stopProcess,
 		},
@@ -314,7 +318,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Name:   "supervisor.stopProcessGroup",
 			Doc:    "Stop all processes of a group that run.",
 			Access: rpc.Act,
-			Params: []rpc.Param{groupName, waitParam},
+			Params: []rpc.Param{groupName, param.Wait},
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				return p.stopGroup(ctx, a.String(0), a.String(0), a.Bool(1))
@@ -324,7 +328,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Name:   "supervisor.stopAllProcesses",
 			Doc:    "Stop all processes that run.",
 			Access: rpc.Act,
-			Params: []rpc.Param{waitParam},
+			Params: []rpc.Param{param.Wait},
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				list, err := p.sup.StopAll(ctx, a.Bool(0))
@@ -340,10 +344,10 @@ func (p *programs) startProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if ns.WholeGroup() {
 		return p.startGroup(ctx, name, ns.Group, a.Bool(1))
 	}
-	if job := findReplicatedJob(p.topology.view(), ns); job != nil && isSingleJob(job) {
-		return true, withSubject(name, runReplicatedJob(ctx, &p.deps, job, a.Bool(1)))
+	if job := clusterjobs.FindReplicated(p.topology.View(), ns); job != nil && listing.IsSingleJob(job) {
+		return true, faults.WithSubject(name, clusterjobs.RunReplicated(ctx, p.deps.Supervisor, p.deps.Cluster, job, a.Bool(1)))
 	}
-	return true, withSubject(name, p.sup.StartProcess(ctx, ns, a.Bool(1)))
+	return true, faults.WithSubject(name, p.sup.StartProcess(ctx, ns, a.Bool(1)))
 }
 
 func (p *programs) startGroup(ctx context.Context, name, group string, wait bool) (any, error) {
@@ -412,7 +416,7 @@ func (p *programs) signalMethods() []rpc.Method {
 				Secret: true,
 				Doc:    "the text",
 			}},
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn:     p.sendStdin,
 		},
 	}
@@ -426,7 +430,7 @@ func (p *programs) signalProcess(ctx context.Context, a rpc.Args) (any, error) {
 	}
 	// An unknown process name is reported before an invalid signal.
 	if _, err := p.sup.Process(ns); err != nil {
-		return nil, withSubject(name, err)
+		return nil, faults.WithSubject(name, err)
 	}
 	sig, err := parseSignal(a.Value(1))
 	if err != nil {
@@ -438,7 +442,7 @@ func (p *programs) signalProcess(ctx context.Context, a rpc.Args) (any, error) {
 func (p *programs) signalGroup(ctx context.Context, name, group string, signal any) (any, error) {
 	g, err := p.sup.Group(group)
 	if err != nil {
-		return nil, withSubject(name, err)
+		return nil, faults.WithSubject(name, err)
 	}
 	sig, err := parseSignal(signal)
 	if err != nil {
@@ -479,7 +483,7 @@ func parseSignal(v any) (syscall.Signal, error) {
 	text := fmt.Sprint(v)
 	sig, err := ini.Signal(text)
 	if err != nil {
-		return 0, withSubject(text, errBadSignal)
+		return 0, faults.WithSubject(text, faults.ErrBadSignal)
 	}
 	return sig, nil
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 	"weak"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/secret"
@@ -39,7 +41,7 @@ func withCatchUp(i ops.ProcessInfo, catchUp func() string) ops.ProcessInfo {
 	return i
 }
 
-func epoch(t time.Time) int { return clampSeconds(node.Wall(t)) }
+func epoch(t time.Time) int { return listing.ClampSeconds(node.Wall(t)) }
 
 // ConfigInfo is the configuration of one process in the result of supervisor.getAllConfigInfo. As in
 // Supervisor, the strings "none" and "auto" replace Python values that XML-RPC cannot represent.
@@ -185,7 +187,7 @@ func (p *programs) infoMethods() []rpc.Method {
 func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 	proc, err := p.sup.Process(process.ParseNamespec(a.String(0)))
 	if err != nil {
-		return nil, withSubject(a.String(0), err)
+		return nil, faults.WithSubject(a.String(0), err)
 	}
 	return withCatchUp(newProcessInfo(&proc.Info, time.Now()), p.deps.CatchUp), nil
 }
@@ -195,13 +197,13 @@ func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 type cachedInfos struct {
 	second   int
 	revision supervisor.Revision
-	standby  standbyJobs
+	standby  listing.StandbyJobs
 	list     []ops.ProcessInfo
 }
 
 func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 	now := time.Now()
-	all := &cachedInfos{second: epoch(now), revision: p.sup.Revision(), standby: localStandbyJobs(p.topology.view())}
+	all := &cachedInfos{second: epoch(now), revision: p.sup.Revision(), standby: listing.LocalStandbyJobs(p.topology.View())}
 	p.mu.Lock()
 	last := p.lastInfos.Value()
 	p.mu.Unlock()
@@ -213,7 +215,7 @@ func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 		return withCatchUp(newProcessInfo(i, now), p.deps.CatchUp)
 	})
 	all.list = slices.DeleteFunc(all.list, func(i ops.ProcessInfo) bool {
-		return all.standby.hides(i.Namespec(), process.State(i.State))
+		return all.standby.Hides(i.Namespec(), process.State(i.State))
 	})
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -223,7 +225,7 @@ func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 
 func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error) {
 	infos := []ConfigInfo{}
-	seesSecrets := MaySeeSecrets(ctx)
+	seesSecrets := faults.MaySeeSecrets(ctx)
 	for _, g := range p.sup.Configured() {
 		for _, spec := range p.withScaledReplicas(g) {
 			// active is the zero value if the process is configured but has not been added yet.

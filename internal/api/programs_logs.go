@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -64,14 +66,14 @@ func (p *programs) logMethods() []rpc.Method {
 		Doc:    "Empty both logs of a process.",
 		Access: rpc.Act,
 		Params: []rpc.Param{nameParam},
-		Result: alwaysTrue,
+		Result: param.AlwaysTrue,
 		Fn:     p.clearLogs,
 	}
 	return []rpc.Method{
-		readMain, alias("supervisor.readMainLog", readMain),
-		readStdout, alias("supervisor.readProcessLog", readStdout),
-		tailStdout, alias("supervisor.tailProcessLog", tailStdout),
-		clearBoth, alias("supervisor.clearProcessLog", clearBoth),
+		readMain, param.Alias("supervisor.readMainLog", readMain),
+		readStdout, param.Alias("supervisor.readProcessLog", readStdout),
+		tailStdout, param.Alias("supervisor.tailProcessLog", tailStdout),
+		clearBoth, param.Alias("supervisor.clearProcessLog", clearBoth),
 		{
 			Name:   "supervisor.readProcessStderrLog",
 			Doc:    "Read a part of the stderr log of a process.",
@@ -92,7 +94,7 @@ func (p *programs) logMethods() []rpc.Method {
 			Name:   "supervisor.clearLog",
 			Doc:    "Empty the daemon's activity log.",
 			Access: rpc.Admin,
-			Result: alwaysTrue,
+			Result: param.AlwaysTrue,
 			Fn:     p.clearMainLog,
 		},
 		{
@@ -106,14 +108,6 @@ func (p *programs) logMethods() []rpc.Method {
 			},
 		},
 	}
-}
-
-// alias returns a copy of a method under the name that it had in older versions of Supervisor.
-func alias(name string, method rpc.Method) rpc.Method {
-	method.Doc = "The same as " + method.Name + ", for old clients."
-	method.AliasOf = method.Name
-	method.Name = name
-	return method
 }
 
 func (p *programs) readMainLog(_ context.Context, a rpc.Args) (any, error) {
@@ -143,7 +137,7 @@ func (p *programs) readLog(c event.Channel) handlerFunc {
 				return nil, rpc.NewFault(rpc.Failed, ops.WithHint(a.String(0), describeUnreadableLog(path)))
 			}
 		}
-		return part, withSubject(a.String(0), err)
+		return part, faults.WithSubject(a.String(0), err)
 	}
 }
 
@@ -166,10 +160,10 @@ func (p *programs) tailLog(c event.Channel) handlerFunc {
 		if part != nil {
 			end[0] = part
 		}
-		return end, withSubject(a.String(0), err)
+		return end, faults.WithSubject(a.String(0), err)
 	}
 }
 
 func (p *programs) clearLogs(ctx context.Context, a rpc.Args) (any, error) {
-	return true, withSubject(a.String(0), p.sup.ClearLogs(ctx, process.ParseNamespec(a.String(0))))
+	return true, faults.WithSubject(a.String(0), p.sup.ClearLogs(ctx, process.ParseNamespec(a.String(0))))
 }

@@ -136,7 +136,9 @@ func TestClearLogs(t *testing.T) {
 	if len(results) != 4 {
 		t.Fatalf("got %v", results)
 	}
-	for i, want := range []rpc.Map{apitest.OK("cat", "cat"), apitest.OK("lost", "lost"), apitest.OK("nolog", "nolog"), apitest.OK("p", "p")} {
+	for i, want := range []rpc.Map{
+		apitest.OK("cat", "cat"), apitest.OK("lost", "lost"), apitest.OK("nolog", "nolog"), apitest.OK("p", "p"),
+	} {
 		got := results[i].(rpc.Map)
 		if i == 1 {
 			if apitest.Member(t, got, "status") != rpc.Failed ||

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -9,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
-	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -55,13 +54,13 @@ func ReplicaTarget(m *rpc.Method, args rpc.Args) string {
 			names = append(names, count.Program)
 		}
 	case dataMethod:
-		return optionValue[string](args, "app")
+		return param.Option[string](args, "app")
 	case appsMethod, rebalanceMethod, replicasMethod:
 		for _, name := range applicationNames(args) {
 			names = append(names, process.Namespec{Group: name})
 		}
 	default:
-		for _, name := range optionTexts(args, replicaNamesMember.Name) {
+		for _, name := range param.OptionTexts(args, replicaNamesMember.Name) {
 			names = append(names, process.ParseNamespec(name))
 		}
 	}
@@ -112,59 +111,4 @@ func numberedPatterns(program process.Namespec) (list pattern.List) {
 		list = append(list, pattern.Quote(program.Group+":"+program.Process)+"_"+strings.Repeat("[0-9]", digits+1))
 	}
 	return list
-}
-
-// pendingState is the state of a replica that has no node.
-const pendingState = "PENDING"
-
-func replicaState(r cluster.ReplicaView) string {
-	switch {
-	case r.Info != nil && r.Info.State == process.Running && r.Progress == cluster.ReplicaStuck:
-		return process.Unknown.String() // The node has stopped responding.
-	case r.Info != nil:
-		return r.Info.State.String()
-	case r.Nick != "", r.IsStopped:
-		return process.Stopped.String()
-	}
-	return pendingState
-}
-
-// isSingleJob reports whether a program is a job that runs once in the cluster.
-func isSingleJob(p *cluster.ProgramView) bool { return p.Options.IsJob && !p.Options.IsOnAllNodes }
-
-// listedReplicas returns the replicas of a program as users see them. A job with one replica has a process on each
-// eligible node. It is listed once, on the node of its current or last run.
-func listedReplicas(p *cluster.ProgramView) []cluster.ReplicaView {
-	all := append(slices.Clip(p.Replicas), p.Lingering...)
-	if !isSingleJob(p) || len(all) < 2 {
-		return all
-	}
-	return []cluster.ReplicaView{slices.MaxFunc(all, compareRuns)}
-}
-
-// compareRuns orders the processes of a job, so that the one with the current or latest run is the greatest.
-func compareRuns(a, b cluster.ReplicaView) int {
-	x, y := cmp.Or(a.Info, &cluster.ProcessInfo{}), cmp.Or(b.Info, &cluster.ProcessInfo{})
-	return cmp.Or(cmp.Compare(min(x.PID, 1), min(y.PID, 1)), cmp.Compare(x.Start, y.Start))
-}
-
-// visibleReplicas returns the listed replicas that the caller may access, and whether the caller may know the program.
-func visibleReplicas(client caller.Caller, p *cluster.ProgramView) (replicas []cluster.ReplicaView, isVisible bool) {
-	if client.MayAccessAll(p.Name.Group) {
-		return listedReplicas(p), true
-	}
-	for _, r := range listedReplicas(p) {
-		if client.MayAccess(r.Name.String()) {
-			replicas = append(replicas, r)
-		}
-	}
-	return replicas, len(replicas) > 0
-}
-
-// optionTexts returns an array in the options of a call. An element that is no string becomes "", which is no valid name.
-func optionTexts(a rpc.Args, name string) (texts []string) {
-	for _, value := range optionValue[[]any](a, name) {
-		texts = append(texts, asText(value))
-	}
-	return texts
 }

@@ -2,44 +2,14 @@ package api
 
 import (
 	"context"
-	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/clusterjobs"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
 // This file has the starts of Supervisor's and Supvisors' methods that need more than a request to the scheduler.
-
-// findReplicatedJob returns the job with replicas that a name selects, or nil.
-func findReplicatedJob(view *cluster.View, name process.Namespec) *cluster.ProgramView {
-	if p, _ := view.FindReplicas(name); p != nil && p.Options.IsJob {
-		return p
-	}
-	return nil
-}
-
-// runReplicatedJob resumes the schedule of a job in a cluster, and runs the job once: on this node if it has the job's
-// current version, and otherwise on another node.
-func runReplicatedJob(ctx context.Context, deps *Deps, job *cluster.ProgramView, wait bool) error {
-	name := process.Namespec{Group: job.Name.Group, Process: job.Options.ReplicaName(job.Name.Process, 0)}
-	self := deps.Cluster.View().Self.Identifier
-	peers := slices.DeleteFunc(slices.Clone(job.Replicas), func(r cluster.ReplicaView) bool {
-		return r.Info == nil || r.Identifier == self || r.Progress == cluster.ReplicaStuck
-	})
-	isRunning := func(r cluster.ReplicaView) bool { return r.Info.State.IsRunning() }
-	// A second run would wait for the lease, and begin when the first one has ended.
-	if isSingleJob(job) && (slices.ContainsFunc(peers, isRunning) || len(job.Lingering) > 0) {
-		return process.ErrAlreadyStarted
-	}
-	isOutdated := func(o cluster.Offer) bool { return o.Identifier == self && o.IsOutdated }
-	_, err := deps.Supervisor.Process(name)
-	if err == nil && !slices.ContainsFunc(job.Offers, isOutdated) || len(peers) == 0 {
-		return deps.Supervisor.StartProcess(ctx, name, wait)
-	}
-	// Unlike startProcess, start_args never passes the request on, so two nodes cannot send it back and forth.
-	_, err = deps.Cluster.Call(ctx, peers[0].Identifier, "supvisors.start_args", name.String(), "", wait)
-	return err
-}
 
 // startReplicatedJob carries out a request to start or restart a job with replicas. The scheduler only resumes the
 // schedule, so the run follows as a second step.
@@ -54,11 +24,11 @@ func (s *supvisors) startReplicatedJob(ctx context.Context, r cluster.Request, n
 		r = request
 	}
 	result, err := s.node.Ask(ctx, r)
-	job := findReplicatedJob(s.node.View(), name)
-	if job == nil || err != nil && !hasReason(err, cluster.AlreadyStarted) {
+	job := clusterjobs.FindReplicated(s.node.View(), name)
+	if job == nil || err != nil && !faults.HasReason(err, cluster.AlreadyStarted) {
 		return result, err
 	}
-	return true, withSubject(name.String(), runReplicatedJob(ctx, &s.deps, job, wait))
+	return true, faults.WithSubject(name.String(), clusterjobs.RunReplicated(ctx, s.deps.Supervisor, s.deps.Cluster, job, wait))
 }
 
 // findStoppedReplica returns the name of the first stopped replica that matches, or "". It ignores jobs, and programs

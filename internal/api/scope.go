@@ -7,7 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -105,14 +108,14 @@ func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args)
 			names, _ := a.Struct(i).Get(namesMember.Name)
 			list, _ := names.([]any)
 			for _, name := range list {
-				if text := asText(name); !strings.ContainsAny(text, "!*?[") && !o.mayAccess(client, text) {
-					return false, outOfScopeFault(text)
+				if text := param.Text(name); !strings.ContainsAny(text, "!*?[") && !o.mayAccess(client, text) {
+					return false, faults.OutOfScope(text)
 				}
 			}
 			continue
 		}
 		text, isText := a.Value(i).(string)
-		isOmitted := p.Optional && p.Name == namespecParam.Name && text == ""
+		isOmitted := p.Optional && p.Name == param.Namespec.Name && text == ""
 		if !isText || isOmitted {
 			continue
 		}
@@ -127,13 +130,13 @@ func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args)
 			} else {
 				isAllowed = o.mayAccess(client, text)
 			}
-		case programParam.Name:
+		case param.Program.Name:
 			named, isAllowed = true, o.mayAccessProgram(client, text)
-		case applicationParam.Name:
+		case param.Application.Name:
 			named, isAllowed = true, client.MayAccessAll(text)
 		}
 		if !isAllowed {
-			return false, outOfScopeFault(text)
+			return false, faults.OutOfScope(text)
 		}
 	}
 	return named, nil
@@ -153,8 +156,8 @@ func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	if view := o.scheduler.View(); view.NamesApp(name) {
 		return len(memberNames(view, client, name)) > 0
 	}
-	if view := o.view(); namesApplication(view, name) {
-		return len(visibleManaged(view, client, name)) > 0
+	if view := o.nodes.View(); listing.NamesApplication(view, name) {
+		return len(listing.VisibleManaged(view, client, name)) > 0
 	}
 	g, err := o.sup.Group(ns.Group)
 	if err != nil || !ns.WholeGroup() && ns.Group != ns.Process {
@@ -185,10 +188,6 @@ func (o *operations) mayAccessProgram(client caller.Caller, program string) bool
 		}
 	}
 	return found || client.MayAccess(program)
-}
-
-func outOfScopeFault(name string) error {
-	return rpc.NewFault(rpc.Forbidden, "this user has no access to "+name)
 }
 
 // filterByScope removes the elements of a result list that describe processes which the caller may not access.

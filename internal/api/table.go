@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/reference"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -95,7 +96,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 	table.IsEnding = o.isEnding
 	table.Guard = func(ctx context.Context, m *rpc.Method) error {
 		if ops.TraitsOf(m.Name).NeedsRunningDaemon && o.isEnding() {
-			return asFault(supervisor.ErrShuttingDown)
+			return faults.From(supervisor.ErrShuttingDown)
 		}
 		return nil
 	}
@@ -124,7 +125,7 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 			err = supervisor.ErrShuttingDown
 		}
 		if err != nil {
-			return nil, withoutCredentials(o.addGroupHint(ctx, faultFor(ctx, err)))
+			return nil, faults.WithoutCredentials(o.addGroupHint(ctx, faults.ForCaller(ctx, err)))
 		}
 		return value, nil
 	}

@@ -21,7 +21,7 @@ func (o *operations) knownProcesses() knownProcesses {
 	for _, p := range o.sup.Processes() {
 		known[p.Info.Namespec()] = false
 	}
-	for _, application := range o.view().Applications {
+	for _, application := range o.nodes.View().Applications {
 		for _, p := range application.Processes {
 			known[p.Namespec] = p.IsReplica
 		}

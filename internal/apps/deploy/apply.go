@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -42,7 +43,7 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (ops.Rollout, err
 	case q.Plan != "" && q.Plan != plan.ID:
 		err = asFault(rollout.ErrStalePlan)
 	case len(plan.Errors) > 0:
-		err = api.SensitiveFault(ctx, rpc.Failed, strings.Join(plan.Errors, "\n"),
+		err = faults.Sensitive(ctx, rpc.Failed, strings.Join(plan.Errors, "\n"),
 			"the set has errors and was not applied; supervisorctl apply --plan lists them")
 	case plan.New || plan.Ends != "":
 		var r rollout.Rollout

@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/discovery/render"
 	"github.com/supvisors/supvisors/internal/config"
@@ -88,7 +89,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
 	cfg, err := node.Loader.ReadAt(draftSite{Site: node.Loader.Flags().Site, set: set}, node.Path, config.Load)
 	problems := draftProblems{here: node.Config.Here, machine: machine, format: config.Problem.String}
-	if api.MaySeeSecrets(ctx) { // Only the caller gets the plan of a set, so its lines can be whole.
+	if faults.MaySeeSecrets(ctx) { // Only the caller gets the plan of a set, so its lines can be whole.
 		problems.format = func(p config.Problem) string { return p.Reveal().String() }
 	}
 	if bad, ok := errors.AsType[*config.Error](err); ok {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/cluster/node"
@@ -200,7 +201,7 @@ func (m *Part) recordCalls() {
 func (m *Part) recordCall(ctx context.Context, method *rpc.Method, args rpc.Args, err error) {
 	r := history.Record{Kind: history.Command, Method: method.Name, Result: "ok"}
 	if err != nil {
-		fault := api.RedactedFault(err)
+		fault := faults.Redacted(err)
 		r.Result = fault.Text
 		if fault.Code == rpc.Forbidden {
 			r.Kind = history.Refused

@@ -1,4 +1,4 @@
-package api
+package faults
 
 import (
 	"context"
@@ -56,23 +56,23 @@ func TestFaults(t *testing.T) {
 			"CANT_REREAD: first"},
 		{fmt.Errorf("%w: %w", logfile.ErrFailed, syscall.EACCES), rpc.Failed, "FAILED"},
 		{logfile.ErrBadArguments, rpc.BadArguments, "BAD_ARGUMENTS"},
-		{errBadSignal, rpc.BadSignal, "BAD_SIGNAL: name"},
+		{ErrBadSignal, rpc.BadSignal, "BAD_SIGNAL: name"},
 		{rpc.NewFault(rpc.NotInstalled, "x"), rpc.NotInstalled, "NOT_INSTALLED: x"},
 		{context.Canceled, rpc.Failed, "FAILED: do g:p: context canceled"},
 		{errors.New("what"), rpc.Failed, "FAILED: do g:p: what"},
 	} {
-		got := rpc.AsFault(asFault(withSubject("name", wrap(c.err))))
+		got := rpc.AsFault(From(WithSubject("name", wrap(c.err))))
 		if *got != (rpc.Fault{Code: c.code, Text: c.text}) {
 			t.Errorf("%v: got %v, want %d %s", c.err, got, c.code, c.text)
 		}
 	}
-	if err := withSubject("name", nil); err != nil {
+	if err := WithSubject("name", nil); err != nil {
 		t.Errorf("nothing about a name is %v", err)
 	}
-	if err := asFault(nil); err != nil {
+	if err := From(nil); err != nil {
 		t.Errorf("the fault of nothing is %v", err)
 	}
-	if text := withSubject("name", errors.New("what")).Error(); text != "name: what" {
+	if text := WithSubject("name", errors.New("what")).Error(); text != "name: what" {
 		t.Errorf("got %s", text)
 	}
 }
@@ -81,7 +81,7 @@ func TestFaults(t *testing.T) {
 func TestRequestFaults(t *testing.T) {
 	seen := map[int]cluster.Reason{}
 	for reason := cluster.BadState; reason <= cluster.BadParameters; reason++ {
-		got := rpc.AsFault(asFault(fmt.Errorf("ask: %w", &cluster.RequestError{Reason: reason, Text: "why"})))
+		got := rpc.AsFault(From(fmt.Errorf("ask: %w", &cluster.RequestError{Reason: reason, Text: "why"})))
 		if got.Text != rpc.FaultName(got.Code)+": why" {
 			t.Errorf("reason %d: %v", reason, got)
 		}

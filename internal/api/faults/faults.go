@@ -1,4 +1,4 @@
-package api
+package faults
 
 import (
 	"errors"
@@ -24,8 +24,8 @@ type subjectError struct {
 func (e *subjectError) Error() string { return e.name + ": " + e.err.Error() }
 func (e *subjectError) Unwrap() error { return e.err }
 
-// withSubject attaches the name of the affected process or group to err. It returns nil if err is nil.
-func withSubject(name string, err error) error {
+// WithSubject attaches the name of the affected process or group to err. It returns nil if err is nil.
+func WithSubject(name string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -46,8 +46,8 @@ var requestFaults = map[cluster.Reason]int{
 	cluster.BadParameters:       rpc.IncorrectParameters,
 }
 
-// errBadSignal reports an invalid signal name or number. The invalid value is attached with withSubject.
-var errBadSignal = errors.New("no such signal")
+// ErrBadSignal reports an invalid signal name or number. The invalid value is attached with WithSubject.
+var ErrBadSignal = errors.New("no such signal")
 
 // subjectFaults lists the errors whose fault text contains only the name of the affected process or group.
 // Errors of a start or a stop must map to faults that Supervisor's own supervisorctl knows, because it aborts a
@@ -66,7 +66,7 @@ var subjectFaults = []struct {
 	{err: process.ErrNotRunning, code: rpc.NotRunning},
 	{err: process.ErrDisabled, code: rpc.Disabled},
 	{err: child.ErrNoStdin, code: rpc.NoFile},
-	{err: errBadSignal, code: rpc.BadSignal},
+	{err: ErrBadSignal, code: rpc.BadSignal},
 }
 
 // bareFaults lists the errors whose fault text is only the name of the fault code.
@@ -79,9 +79,9 @@ var bareFaults = []struct {
 	{err: logfile.ErrFailed, code: rpc.Failed},
 }
 
-// asFault converts an error from a method handler to the RPC fault that the client receives. It returns nil for
+// From converts an error from a method handler to the RPC fault that the client receives. It returns nil for
 // nil.
-func asFault(err error) error {
+func From(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -95,7 +95,6 @@ func asFault(err error) error {
 		spawn   *child.SpawnError
 		refused *child.RefusedError
 		waits   *supervisor.DependencyError
-		upgrade *UpgradeError
 	)
 	name := ""
 	if errors.As(err, &subject) {
@@ -122,8 +121,6 @@ func asFault(err error) error {
 		return rpc.NewFault(rpc.SpawnError, spawn.Explain(name))
 	case errors.As(err, &refused):
 		return rpc.NewFault(rpc.SpawnError, ops.WithHint(name, refused.Reason))
-	case errors.As(err, &upgrade):
-		return rpc.NewFault(upgradeFaults[upgrade.Kind], upgrade.Text)
 	case errors.As(err, &waits):
 		return rpc.NewFault(rpc.AbnormalTermination, name+": "+waits.Error())
 	case errors.Is(err, child.ErrUnresponsive) && errors.Is(err, supervisor.ErrAbnormalTermination):
@@ -150,4 +147,15 @@ func asFault(err error) error {
 		err = subject.err
 	}
 	return rpc.AsFault(err)
+}
+
+// OutOfScope returns the fault for a user who is restricted to programs that do not include name.
+func OutOfScope(name string) error {
+	return rpc.NewFault(rpc.Forbidden, "this user has no access to "+name)
+}
+
+// HasReason reports whether the cluster has rejected a request for the given reason.
+func HasReason(err error, reason cluster.Reason) bool {
+	rejection, ok := errors.AsType[*cluster.RequestError](err)
+	return ok && rejection.Reason == reason
 }

@@ -1,4 +1,4 @@
-package api
+package faults
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func MaySeeSecrets(ctx context.Context) bool {
 }
 
 // sensitiveFault is an RPC fault whose text may quote a secret. The client receives the revealed fault, which
-// Unwrap returns. The Error method and [RedactedFault] return the redacted text.
+// Unwrap returns. The Error method and [Redacted] return the redacted text.
 type sensitiveFault struct {
 	revealed, redacted *rpc.Fault
 }
@@ -28,43 +28,43 @@ type sensitiveFault struct {
 func (f *sensitiveFault) Error() string { return f.redacted.Error() }
 func (f *sensitiveFault) Unwrap() error { return f.revealed }
 
-// SensitiveFault returns a fault with two texts. A caller who may see secrets receives revealed. All other
+// Sensitive returns a fault with two texts. A caller who may see secrets receives revealed. All other
 // callers, and the history, receive redacted.
-func SensitiveFault(ctx context.Context, code int, revealed, redacted string) error {
+func Sensitive(ctx context.Context, code int, revealed, redacted string) error {
 	if !MaySeeSecrets(ctx) {
 		return rpc.NewFault(code, redacted)
 	}
 	return &sensitiveFault{revealed: rpc.NewFault(code, revealed), redacted: rpc.NewFault(code, redacted)}
 }
 
-// RedactedFault is like [rpc.AsFault], but it omits secrets. Use it to record a fault where other users can
+// Redacted is like [rpc.AsFault], but it omits secrets. Use it to record a fault where other users can
 // read it.
-func RedactedFault(err error) *rpc.Fault {
+func Redacted(err error) *rpc.Fault {
 	if sensitive, ok := errors.AsType[*sensitiveFault](err); ok {
 		return sensitive.redacted
 	}
 	return rpc.AsFault(err)
 }
 
-// faultFor is like asFault, but the permissions of the caller of ctx determine how much a configuration error
+// ForCaller is like From, but the permissions of the caller of ctx determine how much a configuration error
 // reveals.
-func faultFor(ctx context.Context, err error) error {
+func ForCaller(ctx context.Context, err error) error {
 	if sensitive, ok := errors.AsType[*sensitiveFault](err); ok {
 		return sensitive
 	}
 	if bad, ok := errors.AsType[*config.Error](err); ok {
-		return configFault(ctx, bad, (*config.Error).Explained)
+		return FromConfig(ctx, bad, (*config.Error).Explained)
 	}
-	return asFault(err)
+	return From(err)
 }
 
-// configFault converts a configuration error to the CANT_REREAD fault that the caller of ctx may see. The
+// FromConfig converts a configuration error to the CANT_REREAD fault that the caller of ctx may see. The
 // function describe formats the problems.
-func configFault(ctx context.Context, bad *config.Error, describe func(*config.Error) string) error {
+func FromConfig(ctx context.Context, bad *config.Error, describe func(*config.Error) string) error {
 	if client := caller.From(ctx); client.Programs != "" {
 		return rpc.NewFault(rpc.CantReread, describe(visibleProblems(bad, client)))
 	}
-	return SensitiveFault(ctx, rpc.CantReread, describe(bad.Reveal()), describe(bad))
+	return Sensitive(ctx, rpc.CantReread, describe(bad.Reveal()), describe(bad))
 }
 
 // visibleProblems filters configuration errors for a user who is restricted by the option programs. The user
@@ -84,9 +84,9 @@ func visibleProblems(bad *config.Error, client caller.Caller) *config.Error {
 	return &config.Error{Problems: visible}
 }
 
-// withoutCredentials returns err, or a redacted fault if err quotes a credential that was given in place of a name.
-func withoutCredentials(err error) error {
-	fault := RedactedFault(err)
+// WithoutCredentials returns err, or a redacted fault if err quotes a credential that was given in place of a name.
+func WithoutCredentials(err error) error {
+	fault := Redacted(err)
 	if !secret.HasCredential(fault.Text) {
 		return err
 	}
