@@ -14,9 +14,10 @@ import (
 // to all users by accident.
 func TestAccessIsDeclared(t *testing.T) {
 	here, _ := filepath.Glob("*.go") // Glob only fails for an invalid pattern.
+	below, _ := filepath.Glob("*/*.go")
 	there, _ := filepath.Glob("../../rpc/*.go")
 	files, methods := token.NewFileSet(), 0
-	for _, path := range slices.Concat(here, there) {
+	for _, path := range slices.Concat(here, below, there) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}

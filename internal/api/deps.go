@@ -5,13 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"reflect"
 
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
+	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/state/history/catalog"
@@ -111,7 +114,7 @@ type ClusterDeps struct {
 	// Level is the log level that supvisors.change_log_level changes. If it is nil, the level of Log is used.
 	Level *slog.LevelVar `deps:"optional"`
 	// Disabilities persists which programs are disabled. If it is nil, that state is lost at a restart.
-	Disabilities *Disabilities `deps:"optional"`
+	Disabilities *supvisors.Disabilities `deps:"optional"`
 
 	// ReloadRules rereads and applies the rules files whenever the configuration is reread.
 	ReloadRules func() error
@@ -141,4 +144,15 @@ func checkRequiredFields(deps any) (err error) {
 		}
 	}
 	return err
+}
+
+// Cluster is the interface through which the RPC methods read the cluster state and send requests to the
+// cluster.
+type Cluster interface {
+	View() *cluster.View
+	Ask(ctx context.Context, r cluster.Request) (any, error)
+	ReadRules(ctx context.Context) error
+	Clock() node.Clock
+	Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error)
+	Call(ctx context.Context, identifier, method string, args ...any) (any, error)
 }

@@ -8,15 +8,18 @@
 //
 // Start reading at table.go. The other files are:
 //
+//   - deps.go: the dependencies, which are checked for completeness.
 //   - programs*.go: the supervisor.* methods.
-//   - cluster*.go and disabilities.go: the supvisors.* methods.
 //   - ops*.go: the ops.* methods.
 //   - authorize.go and policies.go: authorization of calls that affect other nodes.
-//   - topology.go: the differences between a cluster and a standalone daemon.
 //   - names.go: the names of apps and replicated programs in place of process names.
 //   - scope.go: filtering for users who are restricted to some programs.
 //   - secrets.go: masking of secrets in responses to MCP clients.
-//   - faults.go and config_faults.go: conversion of errors to RPC faults.
 //   - log*.go: the HTTP handlers that stream logs.
-//   - feed.go: the messages of Supvisors' event interface.
+//
+// These packages have further methods:
+//
+//   - supvisors: the supvisors.* methods and the event interface.
+//
+// The packages faults, param, topology, listing and clusterjobs hold what the methods share.
 package api

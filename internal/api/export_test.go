@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
@@ -21,9 +20,3 @@ var (
 func Secrets(ctx context.Context, deps Deps) ([]secret.String, error) {
 	return newOperations(deps).secrets(ctx)
 }
-
-func (f *Feed) PublishChanges(v *cluster.View) { f.publishChanges(v) }
-
-func (d *Disabilities) Name() string { return d.name }
-
-func (d *Disabilities) SetName(name string) { d.name = name }

@@ -405,14 +405,6 @@ func (o *operations) predictMove(
 	return "", strings.TrimSuffix("no other node can take it; "+strings.Join(rejections, "; "), "; ")
 }
 
-// drainedText returns a message for a node that a user has drained, and "" for any other node.
-func drainedText(n *cluster.InstanceView) string {
-	if !n.KeepUnmovable || n.State != cluster.InstanceRunning {
-		return ""
-	}
-	return "it is drained: the cluster starts nothing there until supervisorctl undrain " + n.Nick
-}
-
 func (o *operations) undrain(ctx context.Context, t topology.Target) ops.NodeChange {
 	var err error
 	if t.Identifier == o.cluster.View().Self.Identifier {

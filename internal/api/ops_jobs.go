@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/clusterjobs"
@@ -89,14 +88,4 @@ func describeResumed(info *process.Info) string {
 		text += "; its last run was stopped, and is not repeated"
 	}
 	return text
-}
-
-// resumeJobsOf resumes the jobs without QUORUM that the name of a process or a group selects, and reports whether
-// there are such jobs.
-func (s *supvisors) resumeJobsOf(ctx context.Context, wanted process.Namespec) (hasJobs bool, err error) {
-	jobs := clusterjobs.Unleased(s.deps.Owners, s.node.View(), wanted)
-	for _, job := range jobs {
-		err = errors.Join(err, clusterjobs.ResumeEverywhere(ctx, s.deps.Supervisor, s.node, job))
-	}
-	return len(jobs) > 0, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
@@ -32,7 +33,7 @@ func (o *operations) locateMethod() rpc.Method {
 					continue
 				}
 				isSequenced := view.OrdersStartOf(app.Name) &&
-					rejectWithoutMajority(o.owners, view, cluster.StartApplication{Name: app.Name}) == nil
+					supvisors.RejectWithoutMajority(o.owners, view, cluster.StartApplication{Name: app.Name}) == nil
 				isRuled := view.CheckRequest(cluster.RunSequence{}) == nil && !slices.ContainsFunc(app.Processes, app.InConflict)
 				for _, p := range app.Processes {
 					if !p.IsReplica { // ops.replicas has their locations.

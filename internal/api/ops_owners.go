@@ -7,7 +7,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -120,33 +119,6 @@ func describeLease(owners Owners, ns process.Namespec) []string {
 			return []string{fmt.Sprintf(
 				"%s owns it with the fencing token %d; its lease ends in %.0f s unless it is renewed",
 				o.Node, o.Token, o.Until)}
-		}
-	}
-	return nil
-}
-
-// rejectWithoutMajority returns a fault if the request would start a process that needs a lease while this node
-// cannot reach a majority of the voting nodes.
-func rejectWithoutMajority(owners Owners, view *cluster.View, r cluster.Request) error {
-	if owners == nil || owners.NoMajority() == "" {
-		return nil
-	}
-	var wanted process.Namespec
-	switch r := r.(type) {
-	case cluster.StartApplication:
-		wanted.Group = r.Name
-	case cluster.RestartApplication:
-		wanted.Group = r.Name
-	case cluster.StartProcesses:
-		wanted = process.ParseNamespec(r.Namespec)
-	case cluster.RestartProcesses:
-		wanted = process.ParseNamespec(r.Namespec)
-	}
-	if app := view.Application(wanted.Group); app != nil {
-		for _, p := range app.Processes {
-			if (wanted.WholeGroup() || p.Namespec == wanted) && owners.Ownership(p.Namespec).Leased {
-				return rpc.NewFault(rpc.Failed, p.Namespec.String()+": "+owners.NoMajority())
-			}
 		}
 	}
 	return nil

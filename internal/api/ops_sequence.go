@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -51,7 +52,7 @@ func (o *operations) runSequence(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, err
 	}
 	for _, name := range options.Names {
-		if err := rejectWithoutMajority(o.owners, view, cluster.StartProcesses{Namespec: name}); err != nil {
+		if err := supvisors.RejectWithoutMajority(o.owners, view, cluster.StartProcesses{Namespec: name}); err != nil {
 			return nil, err
 		}
 	}
@@ -97,7 +98,7 @@ func parseSequence(
 		}
 		request.Targets = append(request.Targets, cluster.SequenceTarget{Process: ns.Process, Node: options.Nodes[i]})
 	}
-	request.Strategy, err = parseStartingStrategy(cmp.Or(options.Strategy, defaultStrategy(view, request).String()))
+	request.Strategy, err = supvisors.ParseStartingStrategy(cmp.Or(options.Strategy, defaultStrategy(view, request).String()))
 	return request, err
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
@@ -139,7 +140,7 @@ func (c call) processes() []*cluster.ProcessView {
 		return nil
 	}
 	if name := stringArg(c.method, c.args, param.Namespec.Name); name != "" {
-		found, _ := findProcesses(c.view, name)
+		found, _ := supvisors.FindProcesses(c.view, name)
 		return found
 	}
 	if c.method.Name == "supvisors.start_any_process" {
@@ -155,7 +156,7 @@ func (c call) candidates(regex string) (found []*cluster.ProcessView) {
 	if err != nil {
 		return nil
 	}
-	matches := pattern.Searcher(regexTimeout)
+	matches := pattern.Searcher(supvisors.RegexTimeout)
 	client := caller.From(c.ctx)
 	for _, app := range c.view.Applications {
 		for _, p := range app.Processes {

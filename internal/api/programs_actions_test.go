@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/apitest"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -181,4 +182,19 @@ func TestStdin(t *testing.T) {
 	d.WantFault(rpc.NoFile, "NO_FILE: deaf", "supervisor.sendProcessStdin", "deaf", "x")
 	d.WantFault(rpc.NotRunning, "NOT_RUNNING: gone", "supervisor.sendProcessStdin", "gone", "x")
 	d.WantFault(rpc.IncorrectParameters, "INCORRECT_PARAMETERS: 5", "supervisor.sendProcessStdin", "cat", 5)
+}
+
+// TestStopElsewhere checks that stopping a process on the wrong node fails with the name of the right node,
+// whether or not the process is configured locally.
+func TestStopElsewhere(t *testing.T) {
+	f := apitest.NewCluster(t, apitest.Options(t), apitest.SamplePrograms).Operate()
+	d := apitest.NewDaemon(t, "[program:plain]\ncommand=cat\nautostart=false\n", func(d *apitest.Daemon) {
+		apitest.AddCluster(&d.Deps, f, cluster.Config{})
+	})
+	f.Set("n2", "plain", process.Starting, process.Running)
+	f.Set("n2", "only2", process.Starting, process.Running)
+	d.WantFault(rpc.NotRunning, "NOT_RUNNING: plain; it runs on n2: add --nodes n2", "supervisor.stopProcess", "plain")
+	d.WantFault(rpc.BadName, "BAD_NAME: only2; it runs on n2: add --nodes n2", "supervisor.stopProcess", "only2")
+	f.Set("n2", "plain", process.Stopping, process.Stopped)
+	d.WantFault(rpc.NotRunning, "NOT_RUNNING: plain", "supervisor.stopProcess", "plain")
 }

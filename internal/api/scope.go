@@ -27,22 +27,6 @@ type processScoped interface{ namespec() process.Namespec }
 func (i ConfigInfo) namespec() process.Namespec {
 	return process.Namespec{Group: i.Group, Process: i.Name}
 }
-func (i LocalProcessInfo) namespec() process.Namespec {
-	return process.Namespec{Group: i.Group, Process: i.Name}
-}
-func (i ClusterProcessInfo) namespec() process.Namespec {
-	return process.Namespec{Group: i.Application, Process: i.Name}
-}
-func (r ProcessRules) namespec() process.Namespec {
-	return process.Namespec{Group: r.Application, Process: r.Name}
-}
-func (r ProcessReason) namespec() process.Namespec {
-	return process.Namespec{Group: r.Application, Process: r.Name}
-}
-func (p Prediction) namespec() process.Namespec {
-	return process.Namespec{Group: p.Application, Process: p.Name}
-}
-func (i ApplicationInfo) namespec() process.Namespec { return process.Namespec{Group: i.Name} }
 
 // subjectName returns the name of the process that an element of a result list describes. ok is false if the
 // element's type does not describe a process.
@@ -50,7 +34,7 @@ func subjectName(item any) (name string, ok bool) {
 	switch item := item.(type) {
 	case processScoped:
 		return item.namespec().String(), true
-	case interface{ Namespec() process.Namespec }: // The types of package ops have this method.
+	case interface{ Namespec() process.Namespec }: // The types of the packages ops and supvisors have this method.
 		return item.Namespec().String(), true
 	case history.Record:
 		return item.Name, true

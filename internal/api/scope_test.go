@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -21,7 +21,7 @@ func TestPrograms(t *testing.T) {
 		t.Fatal(err)
 	}
 	var names []string
-	for _, p := range all.([]api.ClusterProcessInfo) {
+	for _, p := range all.([]supvisors.ClusterProcessInfo) {
 		names = append(names, p.Application, p.Name)
 	}
 	if len(names) < 6 {

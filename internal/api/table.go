@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/reference"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
@@ -34,12 +35,27 @@ func listMethods(deps Deps, o *operations) []rpc.Method {
 		certificateMethods(deps.Certificates),
 	)
 	if deps.IsClustered {
-		methods = slices.Concat(methods, clusterMethods(deps), o.sequenceMethods(), o.drainMethods())
+		methods = slices.Concat(methods, supvisorsMethods(deps), o.sequenceMethods(), o.drainMethods())
 	}
 	for i, m := range methods {
 		methods[i].Looks = m.Access != rpc.Read && ops.TraitsOf(m.Name).IsReadOnly
 	}
 	return methods
+}
+
+func supvisorsMethods(deps Deps) []rpc.Method {
+	return supvisors.Methods(supvisors.Deps{
+		Cluster:       deps.Cluster,
+		Options:       deps.Options,
+		Owners:        deps.Owners,
+		Supervisor:    deps.Supervisor,
+		Log:           deps.Log,
+		Level:         deps.Level,
+		Statistics:    deps.Statistics,
+		Disabilities:  deps.Disabilities,
+		CheckRestarts: deps.CheckRestarts,
+		RulesProblems: deps.RulesProblems,
+	})
 }
 
 // allMethods returns the declarations of all methods. Their handlers must not be called.

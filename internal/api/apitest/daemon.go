@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/reference"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/history/crash"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -33,7 +34,7 @@ type Daemon struct {
 	Server *httptest.Server
 	Client *rpc.Client
 
-	disabilities *api.Disabilities
+	disabilities *supvisors.Disabilities
 	// notify receives the events of Sup.
 	notify atomic.Pointer[func(event.Event)]
 }
@@ -87,7 +88,7 @@ func (d *Daemon) disabled(path string) []string {
 	if err != nil {
 		d.T.Fatal(err)
 	}
-	if d.disabilities, err = api.OpenDisabilities(folder, path); err != nil {
+	if d.disabilities, err = supvisors.OpenDisabilities(folder, path); err != nil {
 		d.T.Fatal(err)
 	}
 	return d.disabilities.Disabled()

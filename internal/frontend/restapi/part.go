@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/build"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -23,7 +24,7 @@ func (p *Part) Open() error {
 	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessageFilter(caller.From(r.Context())) }
 	deps.AddSubscriber(subscribers{stream})
 	if deps.Cluster == nil {
-		deps.OnChange(api.LocalEvents(deps.Config.Supervisord.Identifier, stream))
+		deps.OnChange(supvisors.LocalEvents(deps.Config.Supervisord.Identifier, stream))
 	}
 	gateway := func(l *base.Listener) (http.Handler, error) {
 		cfg := rest.Config{

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
@@ -65,8 +65,8 @@ func TestWhyNotStarted(t *testing.T) {
 		var fault *rpc.Fault
 		return errors.As(h.Call(nil, "supvisors.start_process", "CONFIG", "lost"), &fault) && fault.Code == rpc.AbnormalTermination
 	})
-	var reasons []api.ProcessReason
-	want := []api.ProcessReason{{Application: "lost", Name: "lost", Reason: "No resource available; no instance is allowed by the rules"}}
+	var reasons []supvisors.ProcessReason
+	want := []supvisors.ProcessReason{{Application: "lost", Name: "lost", Reason: "No resource available; no instance is allowed by the rules"}}
 	if err := h.Call(&reasons, "supvisors.get_process_reasons"); err != nil || !slices.Equal(reasons, want) {
 		t.Errorf("reasons %q, %v", reasons, err)
 	}

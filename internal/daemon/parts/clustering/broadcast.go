@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -16,7 +16,7 @@ import (
 // broadcast publishes cluster events and the statistics of all nodes to the registered subscribers.
 type broadcast struct {
 	deps *resources
-	feed *api.Feed
+	feed *supvisors.Feed
 }
 
 // initStatistics creates the statistics collector of this node. The collector does not start until run is
@@ -40,12 +40,12 @@ func (b *broadcast) initStatistics(deps *resources) {
 	})
 }
 
-// Wants implements api.Subscribers.
+// Wants implements supvisors.Subscribers.
 func (b *broadcast) Wants(header string) bool {
 	return slices.ContainsFunc(b.deps.Subscribers(), func(a base.Subscriber) bool { return a.Wants(header) })
 }
 
-// Publish implements api.Subscribers.
+// Publish implements supvisors.Subscribers.
 func (b *broadcast) Publish(header string, body []byte) {
 	for _, a := range b.deps.Subscribers() {
 		a.Publish(header, body)

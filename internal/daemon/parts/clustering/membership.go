@@ -16,6 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
@@ -259,7 +260,7 @@ type MembershipPart struct {
 // Open implements base.Part.
 func (m *MembershipPart) Open() error {
 	deps := m.deps
-	m.broadcast.feed = api.NewFeed(deps.Cluster.Node, deps.Log.Logger, &m.broadcast)
+	m.broadcast.feed = supvisors.NewFeed(deps.Cluster.Node, deps.Log.Logger, &m.broadcast)
 	gossip := deps.Workers.Add("Gossip", "Membership", "Sync")
 	m.workers = []*heartbeat.Worker{gossip, gossip.Sub("Membership"), gossip.Sub("Sync"), deps.Workers.Add("FSM"),
 		deps.Workers.Add("Starter"), deps.Workers.Add("Stopper"),

@@ -6,6 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
@@ -38,7 +39,7 @@ type Deps struct {
 	NodeName   string
 	Loader     *configfiles.Loader
 	Supervisor *supervisor.Supervisor
-	Disabled   *api.Disabilities
+	Disabled   *supvisors.Disabilities
 	Members    api.Members
 	Problems   doctor.Lister
 	Examine    func(context.Context) doctor.List

@@ -2,7 +2,7 @@ package processes
 
 import (
 	"github.com/supvisors/supvisors/internal/access/auth"
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
@@ -49,7 +49,7 @@ func (p *Part) Supervisor() *supervisor.Supervisor { return p.supervisor }
 func (p *Part) Children() *child.System { return p.children }
 
 // Disabled returns the stored list of disabled programs.
-func (p *Part) Disabled() *api.Disabilities { return p.disabled }
+func (p *Part) Disabled() *supvisors.Disabilities { return p.disabled }
 
 // applyConfig activates the users of a configuration that was just reread, and passes it to the other parts.
 func (p *Part) applyConfig(cfg *config.Config) {

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
@@ -32,7 +32,7 @@ type Part struct {
 
 	supervisor *supervisor.Supervisor
 	children   *child.System
-	disabled   *api.Disabilities
+	disabled   *supvisors.Disabilities
 }
 
 // Open implements base.Part.
@@ -42,7 +42,7 @@ func (m *Part) Open() (err error) {
 	if err = m.openChildren(); err != nil {
 		return err
 	}
-	m.disabled, err = api.OpenDisabilities(deps.State, statedir.DisabilitiesFile(deps.Config))
+	m.disabled, err = supvisors.OpenDisabilities(deps.State, statedir.DisabilitiesFile(deps.Config))
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,7 @@ package horizon
 
 import (
 	"github.com/supvisors/supvisors/internal/access/auth/key"
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
@@ -18,7 +18,7 @@ type Deps struct {
 	Keys       *key.Keys            // Keys is nil if the keys could not be loaded.
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
 	Supervisor *supervisor.Supervisor
-	Disabled   *api.Disabilities
+	Disabled   *supvisors.Disabilities
 	// ContainerID returns the ID by which a process is presented as a container.
 	ContainerID func(process.Info) string
 	// ReachedPeers returns which peers the last reachability probe has reached, or nil.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -167,7 +167,7 @@ func (p *Part) config(deps *Deps) Config {
 		c.RuleSet = n.Rules.Set
 		c.RPC = n.URL
 		c.Rules = func(group string) (any, error) {
-			value, ok := api.RulesOf(n.View(), group)
+			value, ok := supvisors.RulesOf(n.View(), group)
 			if !ok {
 				return nil, errors.New("the cluster does not know the application " + group)
 			}

@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"context"
@@ -45,7 +45,7 @@ type Subscribers interface {
 // from the facts in each cluster view, and status messages from the differences between two consecutive views.
 // It only encodes messages that a subscriber wants.
 type Feed struct {
-	s           *supvisors
+	s           *service
 	log         *slog.Logger
 	subscribers Subscribers
 	last        *cluster.View
@@ -59,7 +59,7 @@ type Feed struct {
 
 // NewFeed returns the Feed of a node.
 func NewFeed(c Cluster, log *slog.Logger, to Subscribers) *Feed {
-	return &Feed{s: &supvisors{node: c}, log: log, subscribers: to}
+	return &Feed{s: &service{node: c}, log: log, subscribers: to}
 }
 
 // Run publishes the changes in each new cluster view until ctx is canceled. It closes views when it returns.

@@ -1,4 +1,4 @@
-package api_test
+package supvisors_test
 
 import (
 	"encoding/json"
@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/apitest"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
@@ -57,7 +57,7 @@ func (c *crowd) take(header string, members ...string) []string {
 func newFedCluster(t *testing.T) (*apitest.Cluster, *crowd) {
 	f := apitest.NewCluster(t, apitest.Options(t), apitest.SamplePrograms)
 	c := &crowd{t: t}
-	f.Seen = api.NewFeed(f, slog.New(slog.DiscardHandler), c).PublishChanges
+	f.Seen = supvisors.NewFeed(f, slog.New(slog.DiscardHandler), c).PublishChanges
 	return f.Operate(), c
 }
 

@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 
 // submitWithJobs sends a request to the cluster, and stops or resumes the schedules of the jobs that the
 // request names.
-func (s *supvisors) submitWithJobs(ctx context.Context, r cluster.Request) (any, error) {
+func (s *service) submitWithJobs(ctx context.Context, r cluster.Request) (any, error) {
 	view := s.node.View()
 	switch r := r.(type) {
 	case cluster.StopProcesses:
@@ -38,7 +38,7 @@ func (s *supvisors) submitWithJobs(ctx context.Context, r cluster.Request) (any,
 
 // stopWithJobs stops the schedules of the jobs before it submits the stop request, so that no new run starts.
 // Stopping the schedule of a job that is not running counts as a successful stop.
-func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []process.Namespec) (any, error) {
+func (s *service) stopWithJobs(ctx context.Context, r cluster.Request, jobs []process.Namespec) (any, error) {
 	if len(jobs) == 0 {
 		return s.node.Ask(ctx, r)
 	}
@@ -55,7 +55,7 @@ func (s *supvisors) stopWithJobs(ctx context.Context, r cluster.Request, jobs []
 }
 
 // startProcessesWithJobs resumes the schedules of the jobs that ns selects, and submits the start request.
-func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Request, ns process.Namespec) (any, error) {
+func (s *service) startProcessesWithJobs(ctx context.Context, r cluster.Request, ns process.Namespec) (any, error) {
 	if clusterjobs.FindReplicated(s.node.View(), ns) != nil {
 		return s.startReplicatedJob(ctx, r, ns)
 	}
@@ -72,7 +72,7 @@ func (s *supvisors) startProcessesWithJobs(ctx context.Context, r cluster.Reques
 
 // startWithJobs resumes the jobs of an application and submits the start request. If the application has jobs
 // but no start sequence, resuming the jobs counts as a successful start. app may be nil.
-func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *cluster.ApplicationView) (any, error) {
+func (s *service) startWithJobs(ctx context.Context, r cluster.Request, app *cluster.ApplicationView) (any, error) {
 	if app == nil {
 		return s.node.Ask(ctx, r)
 	}
@@ -94,7 +94,7 @@ func (s *supvisors) startWithJobs(ctx context.Context, r cluster.Request, app *c
 }
 
 // resumeJobs resumes the schedules of the stopped jobs in the list, and reports whether any job was stopped.
-func (s *supvisors) resumeJobs(jobs []process.Namespec) bool {
+func (s *service) resumeJobs(jobs []process.Namespec) bool {
 	stopped := slices.DeleteFunc(jobs, func(ns process.Namespec) bool { return !s.isJobStopped(ns) })
 	if len(stopped) > 0 {
 		s.deps.Owners.ResumeJobs(stopped)
@@ -102,24 +102,16 @@ func (s *supvisors) resumeJobs(jobs []process.Namespec) bool {
 	return len(stopped) > 0
 }
 
-func (s *supvisors) isJobStopped(ns process.Namespec) bool {
+func (s *service) isJobStopped(ns process.Namespec) bool {
 	return s.deps.Owners.Ownership(ns).Job.Stopped
 }
 
-// stopRemoteRun follows the local stop of a job with the policy QUORUM: if the job is running on another node,
-// it stops that run too. stopErr is the result of the local stop.
-func (p *programs) stopRemoteRun(ctx context.Context, ns process.Namespec, wait bool, stopErr error) error {
-	if p.deps.Owners == nil || stopErr != nil && !errors.Is(stopErr, process.ErrNotRunning) {
-		return stopErr
+// resumeJobsOf resumes the jobs without QUORUM that the name of a process or a group selects, and reports whether
+// there are such jobs.
+func (s *service) resumeJobsOf(ctx context.Context, wanted process.Namespec) (hasJobs bool, err error) {
+	jobs := clusterjobs.Unleased(s.deps.Owners, s.node.View(), wanted)
+	for _, job := range jobs {
+		err = errors.Join(err, clusterjobs.ResumeEverywhere(ctx, s.deps.Supervisor, s.node, job))
 	}
-	view := p.deps.Cluster.View()
-	isOther := func(identifier string) bool { return identifier != view.Self.Identifier }
-	if len(clusterjobs.Leased(p.deps.Owners, view, ns)) == 0 || !slices.ContainsFunc(view.Process(ns).Running, isOther) {
-		return stopErr
-	}
-	_, err := p.deps.Cluster.Ask(ctx, cluster.StopProcesses{Namespec: ns.String(), Wait: wait})
-	if faults.HasReason(err, cluster.NotRunning) {
-		return stopErr
-	}
-	return err
+	return len(jobs) > 0, err
 }

@@ -1,15 +1,19 @@
-package api
+package supvisors
 
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"math"
-	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -17,35 +21,60 @@ import (
 // apiVersion is the version of the Supvisors API that the supvisors.* methods implement.
 const apiVersion = "0.19"
 
-// Cluster is the interface through which the RPC methods read the cluster state and send requests to the
-// cluster.
+// Cluster is the interface through which the methods read the cluster state and send requests to the cluster.
 type Cluster interface {
 	View() *cluster.View
 	Ask(ctx context.Context, r cluster.Request) (any, error)
 	ReadRules(ctx context.Context) error
 	Clock() node.Clock
-	Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error)
 	Call(ctx context.Context, identifier, method string, args ...any) (any, error)
 }
 
-// supvisors implements the RPC methods of the supvisors.* namespace.
-type supvisors struct {
-	node    Cluster
-	options *cluster.Config
-	deps    Deps
+// Owners gives access to the leases of processes with the partition policy QUORUM.
+type Owners interface {
+	Ownership(process.Namespec) process.Ownership
+	// NoMajority returns a message if this node cannot reach a majority of the voting nodes, and "" otherwise.
+	NoMajority() string
+	// StopJobs stops the schedules of jobs with the policy QUORUM on all nodes. ResumeJobs resumes them.
+	StopJobs(context.Context, []process.Namespec) error
+	ResumeJobs([]process.Namespec)
 }
 
-// clusterMethods returns the RPC methods of the supvisors.* namespace.
-func clusterMethods(deps Deps) []rpc.Method {
-	s := &supvisors{node: deps.Cluster, options: deps.Options, deps: deps}
-	methods := append(s.statusMethods(), s.actionMethods()...)
-	methods = append(methods, s.programMethods()...)
-	return append(methods, s.optionMethods()...)
+// Deps holds the dependencies of the supvisors.* methods.
+type Deps struct {
+	Cluster Cluster
+	// Options is the configuration of the cluster.
+	Options    *cluster.Config
+	Owners     Owners
+	Supervisor *supervisor.Supervisor
+	Log        *supervisor.ActivityLog
+	// Level is the log level that supvisors.change_log_level changes.
+	Level *slog.LevelVar
+	// Statistics collects the resource usage of this node.
+	Statistics *stats.Collector
+	// Disabilities persists which programs are disabled. It may be nil.
+	Disabilities *Disabilities
+	// CheckRestarts returns an error if any node could not restart with its current files.
+	CheckRestarts func(context.Context) error
+	// RulesProblems returns the problems that were found when the rules files were last read.
+	RulesProblems func() *[]rules.Problem
+}
+
+// service implements the RPC methods of the supvisors.* namespace.
+type service struct {
+	node Cluster
+	deps Deps
+}
+
+// Methods returns the RPC methods of the supvisors.* namespace.
+func Methods(deps Deps) []rpc.Method {
+	s := &service{node: deps.Cluster, deps: deps}
+	return slices.Concat(s.statusMethods(), s.actionMethods(), s.programMethods(), s.optionMethods())
 }
 
 // resolve returns the nodes that match an identifier, a nickname or a stereotype (a label shared by several
 // nodes). It returns a BAD_NAME fault if no node matches.
-func (s *supvisors) resolve(identifier string) ([]*cluster.InstanceView, error) {
+func (s *service) resolve(identifier string) ([]*cluster.InstanceView, error) {
 	list := s.node.View().Resolve(identifier)
 	if len(list) == 0 {
 		return nil, rpc.NewFault(rpc.BadName, fmt.Sprintf("identifier=%s is unknown to Supvisors", identifier))
@@ -57,15 +86,15 @@ func (s *supvisors) resolve(identifier string) ([]*cluster.InstanceView, error) 
 const localIdentifier = "."
 
 // resolveOrLocal is like resolve, but localIdentifier stands for the local node.
-func (s *supvisors) resolveOrLocal(identifier string) ([]*cluster.InstanceView, error) {
+func (s *service) resolveOrLocal(identifier string) ([]*cluster.InstanceView, error) {
 	if identifier == localIdentifier {
 		return []*cluster.InstanceView{s.node.View().Self}, nil
 	}
 	return s.resolve(identifier)
 }
 
-// parseStartingStrategy parses a starting strategy that is given by name or by number.
-func parseStartingStrategy(v any) (rules.StartingStrategy, error) {
+// ParseStartingStrategy parses a starting strategy that is given by name or by number.
+func ParseStartingStrategy(v any) (rules.StartingStrategy, error) {
 	return parseStrategy[rules.StartingStrategy]("StartingStrategies", v, int(rules.MostLoadedNode))
 }
 

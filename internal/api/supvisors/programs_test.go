@@ -1,4 +1,4 @@
-package api_test
+package supvisors_test
 
 import (
 	"context"
@@ -11,9 +11,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/apitest"
-	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -237,7 +236,7 @@ func TestDisabledAfterARestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	known, err := api.OpenDisabilities(folder, d.Sup.Path("disabilities.json"))
+	known, err := supvisors.OpenDisabilities(folder, d.Sup.Path("disabilities.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -252,9 +251,9 @@ func TestDisabilitiesFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	open := func(name string) *api.Disabilities {
+	open := func(name string) *supvisors.Disabilities {
 		t.Helper()
-		known, err := api.OpenDisabilities(folder, name)
+		known, err := supvisors.OpenDisabilities(folder, name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -299,21 +298,6 @@ func TestDisabilitiesFile(t *testing.T) {
 	if err := old.Save(d.Sup.Supervisor); !errors.As(err, &path) {
 		t.Errorf("got %v", err)
 	}
-}
-
-// TestStopElsewhere checks that stopping a process on the wrong node fails with the name of the right node,
-// whether or not the process is configured locally.
-func TestStopElsewhere(t *testing.T) {
-	f := apitest.NewCluster(t, apitest.Options(t), apitest.SamplePrograms).Operate()
-	d := apitest.NewDaemon(t, "[program:plain]\ncommand=cat\nautostart=false\n", func(d *apitest.Daemon) {
-		apitest.AddCluster(&d.Deps, f, cluster.Config{})
-	})
-	f.Set("n2", "plain", process.Starting, process.Running)
-	f.Set("n2", "only2", process.Starting, process.Running)
-	d.WantFault(rpc.NotRunning, "NOT_RUNNING: plain; it runs on n2: add --nodes n2", "supervisor.stopProcess", "plain")
-	d.WantFault(rpc.BadName, "BAD_NAME: only2; it runs on n2: add --nodes n2", "supervisor.stopProcess", "only2")
-	f.Set("n2", "plain", process.Stopping, process.Stopped)
-	d.WantFault(rpc.NotRunning, "NOT_RUNNING: plain", "supervisor.stopProcess", "plain")
 }
 
 // newNodeDaemon returns a node of a cluster that has the programs of ownPrograms.

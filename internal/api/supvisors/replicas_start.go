@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"context"
@@ -9,11 +9,11 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file has the starts of Supervisor's and Supvisors' methods that need more than a request to the scheduler.
+// This file has the starts of replicas that need more than a request to the scheduler.
 
 // startReplicatedJob carries out a request to start or restart a job with replicas. The scheduler only resumes the
 // schedule, so the run follows as a second step.
-func (s *supvisors) startReplicatedJob(ctx context.Context, r cluster.Request, name process.Namespec) (any, error) {
+func (s *service) startReplicatedJob(ctx context.Context, r cluster.Request, name process.Namespec) (any, error) {
 	var wait bool
 	switch request := r.(type) {
 	case cluster.StartProcesses:

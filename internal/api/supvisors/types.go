@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"time"
@@ -38,7 +38,7 @@ type StateModes struct {
 	Instances rpc.Map `xmlrpc:"instance_states"`
 }
 
-func (s *supvisors) newStateHead(n *cluster.InstanceView) stateHead {
+func (s *service) newStateHead(n *cluster.InstanceView) stateHead {
 	m := n.Modes
 	return stateHead{
 		Identifier:   n.Identifier,
@@ -52,7 +52,7 @@ func (s *supvisors) newStateHead(n *cluster.InstanceView) stateHead {
 	}
 }
 
-func (s *supvisors) monotonicNow() float64 { return s.node.Clock().Mono(time.Now()) }
+func (s *service) monotonicNow() float64 { return s.node.Clock().Mono(time.Now()) }
 
 func instanceStates(v *cluster.View, m cluster.Modes) rpc.Map {
 	states := rpc.Map{}
@@ -87,7 +87,7 @@ type InstanceInfo struct {
 	IsRevoked bool `xmlrpc:"revoked,omitempty"`
 }
 
-func (s *supvisors) instanceInfo(n *cluster.InstanceView) InstanceInfo {
+func (s *service) instanceInfo(n *cluster.InstanceView) InstanceInfo {
 	return InstanceInfo{
 		Identifier:    n.Identifier,
 		IsRevoked:     n.DownReason.Kind == cluster.WasRevoked,
@@ -129,7 +129,7 @@ type ApplicationInfo struct {
 	Minor        bool    `xmlrpc:"minor_failure"`
 }
 
-func (s *supvisors) applicationInfo(a *cluster.ApplicationView) ApplicationInfo {
+func (s *service) applicationInfo(a *cluster.ApplicationView) ApplicationInfo {
 	return ApplicationInfo{
 		Name:         a.Name,
 		Managed:      a.IsManaged(),
@@ -211,7 +211,7 @@ type ClusterProcessInfo struct {
 	ExtraArgs    string   `xmlrpc:"extra_args"`
 }
 
-func (s *supvisors) processInfo(p *cluster.ProcessView) ClusterProcessInfo {
+func (s *service) processInfo(p *cluster.ProcessView) ClusterProcessInfo {
 	return ClusterProcessInfo{
 		Application:  p.Namespec.Group,
 		Name:         p.Namespec.Process,
@@ -344,7 +344,7 @@ type InnerProcessInfo struct {
 }
 
 // innerInfo describes a process on node n, as of the last heartbeat (tick) from that node.
-func (s *supvisors) innerInfo(
+func (s *service) innerInfo(
 	n *cluster.InstanceView, p *cluster.ProcessView, info *cluster.ProcessInfo,
 ) InnerProcessInfo {
 	now := *info

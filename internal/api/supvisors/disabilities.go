@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"context"
@@ -23,7 +23,7 @@ type nodeSchedule struct {
 }
 
 // stopWithSchedules carries out a stop request, and ends the schedules of the selected jobs on all nodes.
-func (s *supvisors) stopWithSchedules(ctx context.Context, r cluster.Request, wanted process.Namespec) (any, error) {
+func (s *service) stopWithSchedules(ctx context.Context, r cluster.Request, wanted process.Namespec) (any, error) {
 	view := s.node.View()
 	jobs := clusterjobs.Unleased(s.deps.Owners, view, wanted)
 	var wait bool
@@ -61,7 +61,7 @@ func (s *supvisors) stopWithSchedules(ctx context.Context, r cluster.Request, wa
 }
 
 // endSchedules stops jobs on their nodes, and reports whether any of them had a schedule or a run to stop.
-func (s *supvisors) endSchedules(ctx context.Context, list []nodeSchedule, wait bool) (hasEnded bool, err error) {
+func (s *service) endSchedules(ctx context.Context, list []nodeSchedule, wait bool) (hasEnded bool, err error) {
 	self := s.node.View().Self.Identifier
 	for _, schedule := range list {
 		var stopErr error

@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 
 // actionMethods returns the RPC methods that send a request to the cluster, such as to start or stop an
 // application.
-func (s *supvisors) actionMethods() []rpc.Method {
+func (s *service) actionMethods() []rpc.Method {
 	predicted := rpc.Result{Kind: rpc.Array, Doc: "where each process would run", Type: []Prediction(nil)}
 	return []rpc.Method{
 		{
@@ -26,7 +26,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, param.Application, param.Wait},
 			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := parseStartingStrategy(a.Value(0))
+				strategy, err := ParseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.StartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)},
 					err)
 			},
@@ -48,7 +48,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, param.Application, param.Wait},
 			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := parseStartingStrategy(a.Value(0))
+				strategy, err := ParseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.RestartApplication{Strategy: strategy, Name: a.String(1), Wait: a.Bool(2)},
 					err)
 			},
@@ -60,7 +60,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, param.Namespec, param.ExtraArgs, param.Wait},
 			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := parseStartingStrategy(a.Value(0))
+				strategy, err := ParseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.StartProcesses{
 					Strategy:  strategy,
 					Namespec:  a.String(1),
@@ -98,7 +98,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, param.Namespec, param.ExtraArgs, param.Wait},
 			Result: param.AlwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := parseStartingStrategy(a.Value(0))
+				strategy, err := ParseStartingStrategy(a.Value(0))
 				return s.submit(ctx, cluster.RestartProcesses{
 					Strategy:  strategy,
 					Namespec:  a.String(1),
@@ -114,7 +114,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, param.Application},
 			Result: predicted,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := parseStartingStrategy(a.Value(0))
+				strategy, err := ParseStartingStrategy(a.Value(0))
 				return s.predict(ctx, cluster.TestStartApplication{Strategy: strategy, Name: a.String(1)}, err)
 			},
 		},
@@ -125,7 +125,7 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Params: []rpc.Param{strategyParam, param.Namespec},
 			Result: predicted,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				strategy, err := parseStartingStrategy(a.Value(0))
+				strategy, err := ParseStartingStrategy(a.Value(0))
 				name := listing.ExpandAppName(s.node.View(), a.String(1))
 				request := cluster.TestStartProcess{Strategy: strategy, Namespec: name, SkipsTasks: name != a.String(1)}
 				return s.predict(ctx, request, err)
@@ -212,13 +212,13 @@ func (s *supvisors) actionMethods() []rpc.Method {
 	}
 }
 
-// regexTimeout limits the total time that one start_any_process call may spend matching its pattern against
+// RegexTimeout limits the total time that one start_any_process call may spend matching its pattern against
 // process names. The limit is needed because the cluster's event loop is blocked during the search.
-const regexTimeout = 200 * time.Millisecond
+const RegexTimeout = 200 * time.Millisecond
 
-func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
+func (s *service) startAny(ctx context.Context, a rpc.Args) (any, error) {
 	request := cluster.StartAny{Regex: a.String(1), ExtraArgs: a.String(2), Wait: a.Bool(3)}
-	strategy, err := parseStartingStrategy(a.Value(0))
+	strategy, err := ParseStartingStrategy(a.Value(0))
 	if err != nil {
 		return s.submit(ctx, request, err)
 	}
@@ -227,7 +227,7 @@ func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
 		return s.submit(ctx, request,
 			rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid regex=%s - %v", request.Regex, err)))
 	}
-	fits := pattern.Searcher(regexTimeout)
+	fits := pattern.Searcher(RegexTimeout)
 	client := caller.From(ctx)
 	view := s.node.View()
 	matches := func(name string) bool { return client.MayAccess(process.ParseNamespec(name).String()) && fits(name) }
@@ -246,8 +246,8 @@ func (s *supvisors) startAny(ctx context.Context, a rpc.Args) (any, error) {
 
 // submit sends a request to the cluster. err is the error from parsing the arguments, if any. As in Supvisors,
 // an unsuitable cluster state is reported before an invalid argument.
-func (s *supvisors) submit(ctx context.Context, r cluster.Request, err error) (any, error) {
-	if rejection := rejectWithoutMajority(s.deps.Owners, s.node.View(), r); rejection != nil {
+func (s *service) submit(ctx context.Context, r cluster.Request, err error) (any, error) {
+	if rejection := RejectWithoutMajority(s.deps.Owners, s.node.View(), r); rejection != nil {
 		return nil, rejection
 	}
 	if stateErr := s.node.View().CheckRequest(r); stateErr != nil {
@@ -259,7 +259,7 @@ func (s *supvisors) submit(ctx context.Context, r cluster.Request, err error) (a
 	return s.submitWithJobs(ctx, r)
 }
 
-func (s *supvisors) predict(ctx context.Context, r cluster.Request, err error) (any, error) {
+func (s *service) predict(ctx context.Context, r cluster.Request, err error) (any, error) {
 	result, err := s.submit(ctx, r, err)
 	if err != nil {
 		return nil, err

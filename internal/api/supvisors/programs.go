@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 )
 
 // programMethods returns the supvisors.* methods that change programs on the local node only.
-func (s *supvisors) programMethods() []rpc.Method {
+func (s *service) programMethods() []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "supvisors.start_args",
@@ -70,6 +70,8 @@ func (s *supvisors) programMethods() []rpc.Method {
 	}
 }
 
+type handlerFunc = func(context.Context, rpc.Args) (any, error)
+
 // ignoreDisconnect wraps a handler that makes a change in several steps, so that all steps run even if the
 // client disconnects.
 func ignoreDisconnect(fn handlerFunc) handlerFunc {
@@ -78,12 +80,12 @@ func ignoreDisconnect(fn handlerFunc) handlerFunc {
 
 // startArgs starts a local process with extra arguments. It does not check the cluster state, because other
 // nodes also call it during the DISTRIBUTION state.
-func (s *supvisors) startArgs(ctx context.Context, a rpc.Args) (any, error) {
+func (s *service) startArgs(ctx context.Context, a rpc.Args) (any, error) {
 	if s.deps.Supervisor.State() < supervisor.Running {
 		return nil, supervisor.ErrShuttingDown
 	}
 	name := a.String(0)
-	if _, err := findProcesses(s.node.View(), name); err != nil {
+	if _, err := FindProcesses(s.node.View(), name); err != nil {
 		return nil, err
 	}
 	ns := process.ParseNamespec(name)
@@ -94,7 +96,7 @@ func (s *supvisors) startArgs(ctx context.Context, a rpc.Args) (any, error) {
 }
 
 // checkProgram returns an error unless the cluster is operational and the program is configured on this node.
-func (s *supvisors) checkProgram(name string) error {
+func (s *service) checkProgram(name string) error {
 	// Changing a program is allowed in the same cluster states as starting a process.
 	if err := s.node.View().CheckRequest(cluster.StartProcesses{}); err != nil {
 		return err
@@ -105,7 +107,7 @@ func (s *supvisors) checkProgram(name string) error {
 	return nil
 }
 
-func (s *supvisors) updateNumprocs(ctx context.Context, a rpc.Args) (any, error) {
+func (s *service) updateNumprocs(ctx context.Context, a rpc.Args) (any, error) {
 	name := a.String(0)
 	if err := s.checkProgram(name); err != nil {
 		return nil, err
@@ -148,7 +150,7 @@ func pythonInt(v any) int {
 
 // removeObsolete stops the processes that are surplus after numprocs was lowered. If wait is true, it also
 // removes them before it returns.
-func (s *supvisors) removeObsolete(
+func (s *service) removeObsolete(
 	ctx context.Context, program string, n int, obsolete []process.Namespec, wait bool,
 ) error {
 	if err := s.stop(caller.WithUpdateReason(ctx), obsolete, wait); err != nil || !wait {
@@ -162,11 +164,11 @@ func (s *supvisors) removeObsolete(
 	return err
 }
 
-func (s *supvisors) enable(ctx context.Context, a rpc.Args) (any, error) {
+func (s *service) enable(ctx context.Context, a rpc.Args) (any, error) {
 	return true, s.setDisabled(ctx, a.String(0), false)
 }
 
-func (s *supvisors) disable(ctx context.Context, a rpc.Args) (any, error) {
+func (s *service) disable(ctx context.Context, a rpc.Args) (any, error) {
 	name := a.String(0)
 	if err := s.setDisabled(ctx, name, true); err != nil {
 		return nil, err
@@ -182,7 +184,7 @@ func (s *supvisors) disable(ctx context.Context, a rpc.Args) (any, error) {
 	return true, err
 }
 
-func (s *supvisors) setDisabled(ctx context.Context, program string, on bool) error {
+func (s *service) setDisabled(ctx context.Context, program string, on bool) error {
 	if err := s.checkProgram(program); err != nil {
 		return err
 	}
@@ -195,7 +197,7 @@ func (s *supvisors) setDisabled(ctx context.Context, program string, on bool) er
 
 // stop stops local processes concurrently. If wait is true, it returns after they have stopped. The error names
 // the processes that could not be stopped.
-func (s *supvisors) stop(ctx context.Context, list []process.Namespec, wait bool) error {
+func (s *service) stop(ctx context.Context, list []process.Namespec, wait bool) error {
 	failed := make([]bool, len(list))
 	var work sync.WaitGroup
 	for i, ns := range list {
@@ -228,6 +230,6 @@ func stillRunning(list []process.Namespec) error {
 
 // syncView waits until the cluster view reflects all local process changes so far. It submits a request that
 // has no effect, which works because the cluster handles requests and process changes in order.
-func (s *supvisors) syncView(ctx context.Context) {
+func (s *service) syncView(ctx context.Context) {
 	_, _ = s.node.Ask(ctx, cluster.Conciliate{Strategy: rules.ConciliationUser})
 }

@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 )
 
 // statusMethods returns the read-only supvisors.* methods that report the state of the cluster.
-func (s *supvisors) statusMethods() []rpc.Method {
+func (s *service) statusMethods() []rpc.Method {
 	array := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Array, Doc: doc, Type: t} }
 	strct := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Struct, Doc: doc, Type: t} }
 	state := rpc.Method{
@@ -210,11 +210,11 @@ func (s *supvisors) statusMethods() []rpc.Method {
 	}
 }
 
-func (s *supvisors) getState(context.Context, rpc.Args) (any, error) {
+func (s *service) getState(context.Context, rpc.Args) (any, error) {
 	return s.state(s.node.View()), nil
 }
 
-func (s *supvisors) state(v *cluster.View) SupvisorsState {
+func (s *service) state(v *cluster.View) SupvisorsState {
 	state := SupvisorsState{
 		stateHead: s.newStateHead(v.Self),
 		Starting:  []string{},
@@ -232,7 +232,7 @@ func (s *supvisors) state(v *cluster.View) SupvisorsState {
 	return state
 }
 
-func (s *supvisors) stateModes(list []*cluster.InstanceView) []StateModes {
+func (s *service) stateModes(list []*cluster.InstanceView) []StateModes {
 	v := s.node.View()
 	modes := make([]StateModes, len(list))
 	for i, n := range list {
@@ -252,25 +252,25 @@ func byIdentifier(list []*cluster.InstanceView) []*cluster.InstanceView {
 	})
 }
 
-func (s *supvisors) getAllStateModes(context.Context, rpc.Args) (any, error) {
+func (s *service) getAllStateModes(context.Context, rpc.Args) (any, error) {
 	return s.stateModes(byIdentifier(s.node.View().Instances)), nil
 }
 
-func (s *supvisors) getStateModes(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getStateModes(_ context.Context, args rpc.Args) (any, error) {
 	list, err := s.resolveOrLocal(args.String(0))
 	return s.stateModes(list), err
 }
 
-func (s *supvisors) getMaster(context.Context, rpc.Args) (any, error) {
+func (s *service) getMaster(context.Context, rpc.Args) (any, error) {
 	if m := s.node.View().Master(); m != nil {
 		return MasterIdentifier{Identifier: m.Identifier, Nick: m.Nick}, nil
 	}
 	return rpc.Map{}, nil
 }
 
-func (s *supvisors) getCore(context.Context, rpc.Args) (any, error) {
+func (s *service) getCore(context.Context, rpc.Args) (any, error) {
 	list := []string{}
-	for _, name := range s.options.Core {
+	for _, name := range s.deps.Options.Core {
 		for _, n := range s.node.View().Resolve(name) {
 			if !slices.Contains(list, n.Identifier) {
 				list = append(list, n.Identifier)
@@ -280,16 +280,16 @@ func (s *supvisors) getCore(context.Context, rpc.Args) (any, error) {
 	return list, nil
 }
 
-func (s *supvisors) getStrategies(context.Context, rpc.Args) (any, error) {
+func (s *service) getStrategies(context.Context, rpc.Args) (any, error) {
 	return Strategies{
-		AutoFencing:  s.options.AutoFence,
-		Starting:     s.options.Starting.String(),
-		Conciliation: s.options.Conciliation.String(),
-		Failure:      s.options.Failure.String(),
+		AutoFencing:  s.deps.Options.AutoFence,
+		Starting:     s.deps.Options.Starting.String(),
+		Conciliation: s.deps.Options.Conciliation.String(),
+		Failure:      s.deps.Options.Failure.String(),
 	}, nil
 }
 
-func (s *supvisors) instances(list []*cluster.InstanceView) []InstanceInfo {
+func (s *service) instances(list []*cluster.InstanceView) []InstanceInfo {
 	infos := make([]InstanceInfo, len(list))
 	for i, n := range list {
 		infos[i] = s.instanceInfo(n)
@@ -297,16 +297,16 @@ func (s *supvisors) instances(list []*cluster.InstanceView) []InstanceInfo {
 	return infos
 }
 
-func (s *supvisors) getAllInstances(context.Context, rpc.Args) (any, error) {
+func (s *service) getAllInstances(context.Context, rpc.Args) (any, error) {
 	return s.instances(byIdentifier(s.node.View().Instances)), nil
 }
 
-func (s *supvisors) getInstance(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getInstance(_ context.Context, args rpc.Args) (any, error) {
 	list, err := s.resolve(args.String(0))
 	return s.instances(list), err
 }
 
-func (s *supvisors) getNetwork(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getNetwork(_ context.Context, args rpc.Args) (any, error) {
 	list, err := s.resolve(args.String(0))
 	if err != nil {
 		return nil, err
@@ -328,12 +328,12 @@ func (s *supvisors) getNetwork(_ context.Context, args rpc.Args) (any, error) {
 
 // readyView returns the cluster view. It also returns an error if the cluster has not reached the DISTRIBUTION
 // state, before which the applications are unknown.
-func (s *supvisors) readyView() (*cluster.View, error) {
+func (s *service) readyView() (*cluster.View, error) {
 	v := s.node.View()
 	return v, v.CheckFromDistribution()
 }
 
-func (s *supvisors) application(name string) (*cluster.ApplicationView, error) {
+func (s *service) application(name string) (*cluster.ApplicationView, error) {
 	v, err := s.readyView()
 	if err != nil {
 		return nil, err
@@ -348,9 +348,9 @@ func findApplication(v *cluster.View, name string) (*cluster.ApplicationView, er
 	return nil, rpc.NewFault(rpc.BadName, "application="+name+" unknown to Supvisors")
 }
 
-// findProcesses returns the processes that a namespec (name, group:name or group:*) selects, or a BAD_NAME
+// FindProcesses returns the processes that a namespec (name, group:name or group:*) selects, or a BAD_NAME
 // fault. The name of a replicated program selects its replicas, of which there may be none.
-func findProcesses(v *cluster.View, namespec string) ([]*cluster.ProcessView, error) {
+func FindProcesses(v *cluster.View, namespec string) ([]*cluster.ProcessView, error) {
 	ns := process.ParseNamespec(namespec)
 	app, err := findApplication(v, ns.Group)
 	if err != nil {
@@ -371,15 +371,15 @@ func findProcesses(v *cluster.View, namespec string) ([]*cluster.ProcessView, er
 	return []*cluster.ProcessView{p}, nil
 }
 
-func (s *supvisors) processes(namespec string) ([]*cluster.ProcessView, error) {
+func (s *service) processes(namespec string) ([]*cluster.ProcessView, error) {
 	v, err := s.readyView()
 	if err != nil {
 		return nil, err
 	}
-	return findProcesses(v, listing.ExpandAppName(v, namespec))
+	return FindProcesses(v, listing.ExpandAppName(v, namespec))
 }
 
-func (s *supvisors) getAllApplications(context.Context, rpc.Args) (any, error) {
+func (s *service) getAllApplications(context.Context, rpc.Args) (any, error) {
 	v, err := s.readyView()
 	infos := []ApplicationInfo{}
 	for _, app := range v.ListedApplications() {
@@ -388,7 +388,7 @@ func (s *supvisors) getAllApplications(context.Context, rpc.Args) (any, error) {
 	return infos, err
 }
 
-func (s *supvisors) getApplication(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getApplication(_ context.Context, args rpc.Args) (any, error) {
 	app, err := s.application(args.String(0))
 	if err != nil {
 		return nil, err
@@ -396,7 +396,7 @@ func (s *supvisors) getApplication(_ context.Context, args rpc.Args) (any, error
 	return s.applicationInfo(app), nil
 }
 
-func (s *supvisors) getApplicationRules(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getApplicationRules(_ context.Context, args rpc.Args) (any, error) {
 	app, err := s.application(args.String(0))
 	if err != nil {
 		return nil, err
@@ -404,7 +404,7 @@ func (s *supvisors) getApplicationRules(_ context.Context, args rpc.Args) (any, 
 	return applicationRules(s.node.View(), app), nil
 }
 
-func (s *supvisors) processInfos(list []*cluster.ProcessView) []ClusterProcessInfo {
+func (s *service) processInfos(list []*cluster.ProcessView) []ClusterProcessInfo {
 	infos := make([]ClusterProcessInfo, len(list))
 	for i, p := range list {
 		infos[i] = s.processInfo(p)
@@ -412,7 +412,7 @@ func (s *supvisors) processInfos(list []*cluster.ProcessView) []ClusterProcessIn
 	return infos
 }
 
-func (s *supvisors) getAllProcesses(context.Context, rpc.Args) (any, error) {
+func (s *service) getAllProcesses(context.Context, rpc.Args) (any, error) {
 	v, err := s.readyView()
 	infos := []ClusterProcessInfo{}
 	for _, app := range v.ListedApplications() {
@@ -421,12 +421,12 @@ func (s *supvisors) getAllProcesses(context.Context, rpc.Args) (any, error) {
 	return infos, err
 }
 
-func (s *supvisors) getProcess(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getProcess(_ context.Context, args rpc.Args) (any, error) {
 	list, err := s.processes(args.String(0))
 	return s.processInfos(list), err
 }
 
-func (s *supvisors) getProcessRules(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getProcessRules(_ context.Context, args rpc.Args) (any, error) {
 	list, err := s.processes(args.String(0))
 	all := make([]ProcessRules, len(list))
 	for i, p := range list {
@@ -435,7 +435,7 @@ func (s *supvisors) getProcessRules(_ context.Context, args rpc.Args) (any, erro
 	return all, err
 }
 
-func (s *supvisors) getReasons(context.Context, rpc.Args) (any, error) {
+func (s *service) getReasons(context.Context, rpc.Args) (any, error) {
 	list := []ProcessReason{}
 	for _, app := range s.node.View().ListedApplications() {
 		for _, p := range app.Processes {
@@ -451,7 +451,7 @@ func (s *supvisors) getReasons(context.Context, rpc.Args) (any, error) {
 	return list, nil
 }
 
-func (s *supvisors) getInstanceReasons(context.Context, rpc.Args) (any, error) {
+func (s *service) getInstanceReasons(context.Context, rpc.Args) (any, error) {
 	list := []InstanceReason{}
 	for _, n := range s.node.View().Instances {
 		for _, reason := range n.Reasons() {
@@ -464,21 +464,21 @@ func (s *supvisors) getInstanceReasons(context.Context, rpc.Args) (any, error) {
 	return list, nil
 }
 
-func (s *supvisors) getConflicts(context.Context, rpc.Args) (any, error) {
+func (s *service) getConflicts(context.Context, rpc.Args) (any, error) {
 	v, err := s.readyView()
 	return s.processInfos(v.Conflicts()), err
 }
 
 // currentLocalInfo describes a local process at the current time. The extra arguments come from the cluster
 // view, because all nodes share them.
-func (s *supvisors) currentLocalInfo(p *cluster.ProcessView, info *cluster.ProcessInfo) LocalProcessInfo {
+func (s *service) currentLocalInfo(p *cluster.ProcessView, info *cluster.ProcessInfo) LocalProcessInfo {
 	now := time.Now()
 	result := localInfo(info, node.Wall(now), s.node.Clock().Mono(now))
 	result.ExtraArgs = p.ExtraArgs
 	return result
 }
 
-func (s *supvisors) getAllLocal(context.Context, rpc.Args) (any, error) {
+func (s *service) getAllLocal(context.Context, rpc.Args) (any, error) {
 	v := s.node.View()
 	infos := []LocalProcessInfo{}
 	standby := listing.LocalStandbyJobs(v)
@@ -492,7 +492,7 @@ func (s *supvisors) getAllLocal(context.Context, rpc.Args) (any, error) {
 	return infos, nil
 }
 
-func (s *supvisors) getLocal(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getLocal(_ context.Context, args rpc.Args) (any, error) {
 	v := s.node.View()
 	ns := process.ParseNamespec(args.String(0))
 	if app := v.Application(ns.Group); app != nil {
@@ -503,7 +503,7 @@ func (s *supvisors) getLocal(_ context.Context, args rpc.Args) (any, error) {
 	return nil, rpc.NewFault(rpc.BadName, args.String(0))
 }
 
-func (s *supvisors) getAllInner(_ context.Context, args rpc.Args) (any, error) {
+func (s *service) getAllInner(_ context.Context, args rpc.Args) (any, error) {
 	list, err := s.resolveOrLocal(args.String(0))
 	infos := []InnerProcessInfo{}
 	view := s.node.View()
@@ -520,7 +520,7 @@ func (s *supvisors) getAllInner(_ context.Context, args rpc.Args) (any, error) {
 	return infos, err
 }
 
-func (s *supvisors) getInner(ctx context.Context, args rpc.Args) (any, error) {
+func (s *service) getInner(ctx context.Context, args rpc.Args) (any, error) {
 	if args.String(1) == "" {
 		return s.getAllInner(ctx, args)
 	}
@@ -530,7 +530,7 @@ func (s *supvisors) getInner(ctx context.Context, args rpc.Args) (any, error) {
 	}
 	view := s.node.View()
 	name := listing.ExpandAppName(view, args.String(1))
-	procs, err := findProcesses(view, name)
+	procs, err := FindProcesses(view, name)
 	if err != nil {
 		return nil, err
 	}
@@ -548,4 +548,12 @@ func (s *supvisors) getInner(ctx context.Context, args rpc.Args) (any, error) {
 		}
 	}
 	return infos, nil
+}
+
+// drainedText returns a message for a node that a user has drained, and "" for any other node.
+func drainedText(n *cluster.InstanceView) string {
+	if !n.KeepUnmovable || n.State != cluster.InstanceRunning {
+		return ""
+	}
+	return "it is drained: the cluster starts nothing there until supervisorctl undrain " + n.Nick
 }

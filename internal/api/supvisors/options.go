@@ -1,4 +1,4 @@
-package api
+package supvisors
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 
 // optionMethods returns the RPC methods that read and change runtime options of this node, such as the log
 // level.
-func (s *supvisors) optionMethods() []rpc.Method {
+func (s *service) optionMethods() []rpc.Method {
 	enabled := func(name, doc string) rpc.Param { return rpc.Param{Name: name, Kind: rpc.Boolean, Doc: doc} }
 	return []rpc.Method{
 		{
@@ -119,7 +119,7 @@ type StatisticsStatus struct {
 // stats_collecting_period has the same limit.
 const maxPeriod = 3600
 
-func (s *supvisors) updatePeriod(_ context.Context, a rpc.Args) (any, error) {
+func (s *service) updatePeriod(_ context.Context, a rpc.Args) (any, error) {
 	period := a.Float(0)
 	// The condition is negated so that it also rejects NaN.
 	if !(period > 0 && period <= maxPeriod) {
@@ -153,7 +153,7 @@ func levelNames() (names []string) {
 	return names
 }
 
-func (s *supvisors) changeLogLevel(ctx context.Context, a rpc.Args) (any, error) {
+func (s *service) changeLogLevel(ctx context.Context, a rpc.Args) (any, error) {
 	level, err := parseLogLevel(a.Value(0))
 	if err != nil {
 		return nil, err
