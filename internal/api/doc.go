@@ -20,6 +20,7 @@
 // These packages have further methods:
 //
 //   - supvisors: the supvisors.* methods and the event interface.
+//   - why: ops.why.
 //
 // The packages faults, param, topology, listing and clusterjobs hold what the methods share.
 package api

@@ -8,8 +8,6 @@ import (
 
 // These names give the tests of package api_test access to internals.
 
-const MaxCauses = maxCauses
-
 var (
 	AllMethods            = allMethods
 	DescribeUnreadableLog = describeUnreadableLog

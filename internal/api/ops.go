@@ -24,7 +24,6 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
-	"github.com/supvisors/supvisors/rules"
 )
 
 // Binary describes the executable that the daemon is running, and the daemon's in-place upgrades.
@@ -148,8 +147,6 @@ type operations struct {
 	members        Members
 	owners         Owners
 	catchUp        func() string
-	rulesProblems  func() *[]rules.Problem // rulesProblems is nil for a standalone daemon.
-	rulesPaths     func() []string         // rulesPaths is nil for a standalone daemon.
 	// clusterOptions is the configuration of the cluster, or nil for a standalone daemon.
 	clusterOptions *cluster.Config
 	// table is the method table that contains these methods. It is used to call a method on the local node.
@@ -157,8 +154,6 @@ type operations struct {
 	meter stats.Meter
 	// secretReadSlot is a semaphore of size one that is held while the files of secret_env are read.
 	secretReadSlot chan struct{}
-	// configReviewSlot is a semaphore of size one that is held while ops.why reads the configuration files.
-	configReviewSlot chan struct{}
 
 	authorizeOnPeer func(ctx context.Context, identifier string, action any) error
 }
@@ -189,10 +184,6 @@ func newOperations(deps Deps) *operations {
 		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
-		rulesProblems:   deps.RulesProblems,
-		rulesPaths:      deps.RulesPaths,
-
-		configReviewSlot: make(chan struct{}, 1),
 	}
 	o.nodes = &topology.Router{
 		Topology:  newTopology(deps),
@@ -214,8 +205,8 @@ func newTopology(deps Deps) topology.Topology {
 
 // methods returns the ops.* methods that operations implements, except for those that drain nodes.
 func (o *operations) methods() []rpc.Method {
-	return append(slices.Concat(o.historyMethods(), o.crashMethods(), o.tokenMethods(), o.loginMethods(), o.jobMethods()),
-		o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
+	return append(slices.Concat(o.crashMethods(), o.tokenMethods(), o.loginMethods(), o.jobMethods()),
+		o.historyMethod(), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),
 		o.locateMethod(), rpc.Method{
 			Name:   "ops.on",
 			Doc:    "Call a method on other nodes of the cluster.",

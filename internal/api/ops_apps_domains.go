@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -48,20 +46,4 @@ func (s domainSources) addTo(ctx context.Context, apps []ops.App, view *cluster.
 	for name, program := range withDomain {
 		program.Traffic = new(describe(name))
 	}
-}
-
-// describeFailingPaths returns the lines of ops.why about the failed requests to the programs.
-func (s domainSources) describeFailingPaths(
-	ctx context.Context, problems []doctor.Problem, programs ...*cluster.ProgramView,
-) (lines []string) {
-	hasDomain := func(p *cluster.ProgramView) bool { return p.Options.HasDomain }
-	if !slices.ContainsFunc(programs, hasDomain) {
-		return nil
-	}
-	describe := s.traffic.Recent(ctx, nil)
-	for _, p := range programs {
-		traffic := describe(p.Name)
-		lines = append(lines, traffic.FailingPathLines(p.Name.String(), listing.Problems(problems))...)
-	}
-	return lines
 }

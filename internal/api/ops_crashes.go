@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/state/history/crash"
+	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -183,4 +184,13 @@ func (w *crashWindow) records() []history.Record {
 	}
 	slices.SortFunc(records, func(a, b history.Record) int { return a.ID - b.ID })
 	return records
+}
+
+// findProcess returns the local process with the given name, or a BAD_NAME fault.
+func (o *operations) findProcess(name string) (supervisor.Process, error) {
+	p, err := o.sup.Process(process.ParseNamespec(name))
+	if err != nil {
+		err = rpc.NewFault(rpc.BadName, name)
+	}
+	return p, err
 }

@@ -90,48 +90,27 @@ func parseTimeRange(a rpc.Args) (since, until time.Time, err error) {
 	return ends[0], ends[1], nil
 }
 
-func (o *operations) historyMethods() []rpc.Method {
-	return []rpc.Method{
-		o.withFormerNames(o.withNodesOption(rpc.Method{
-			Name:   "ops.history",
-			Doc:    "Return past events and user actions, oldest first.",
-			Access: rpc.Read,
-			Params: param.Options(namesMember, sinceMember, untilMember,
-				rpc.Param{
-					Name: "n",
-					Kind: rpc.Int,
-					Doc:  "how many of the newest records to return; 0 means 100, or all with since or until",
-				},
-				rpc.Param{Name: "by", Kind: rpc.String, Doc: "return only the actions of this user"},
-				rpc.Param{Name: "after", Kind: rpc.Int, Doc: "return only records after the record with this number"},
-				rpc.Param{
-					Name: "wait",
-					Kind: rpc.Int,
-					Doc:  "how many seconds to wait for a record when there is none",
-				}),
-			Result: rpc.Result{Kind: rpc.Array, Doc: "the records", Type: []history.Record(nil)},
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.queryHistory(ctx, a) },
-		}, mergeRecords)),
-		{
-			Name:   "ops.why",
-			Doc:    "Explain why a process is in its current state.",
-			Access: rpc.Read,
-			Params: []rpc.Param{
-				{
-					Name: "name",
-					Kind: rpc.String,
-					Doc:  "name of the process, group:name, or in a cluster the nick of a node",
-				},
-				{Name: "here", Kind: rpc.Boolean, Optional: true, Doc: "query only this node"},
+func (o *operations) historyMethod() rpc.Method {
+	return o.withFormerNames(o.withNodesOption(rpc.Method{
+		Name:   "ops.history",
+		Doc:    "Return past events and user actions, oldest first.",
+		Access: rpc.Read,
+		Params: param.Options(namesMember, sinceMember, untilMember,
+			rpc.Param{
+				Name: "n",
+				Kind: rpc.Int,
+				Doc:  "how many of the newest records to return; 0 means 100, or all with since or until",
 			},
-			Result: rpc.Result{
-				Kind: rpc.Struct,
-				Doc:  "name, state, text, and causes: the history records that led to the state, newest first",
-				Type: Why{},
-			},
-			Fn: func(ctx context.Context, a rpc.Args) (any, error) { return o.explain(ctx, a.String(0), a.Bool(1)) },
-		},
-	}
+			rpc.Param{Name: "by", Kind: rpc.String, Doc: "return only the actions of this user"},
+			rpc.Param{Name: "after", Kind: rpc.Int, Doc: "return only records after the record with this number"},
+			rpc.Param{
+				Name: "wait",
+				Kind: rpc.Int,
+				Doc:  "how many seconds to wait for a record when there is none",
+			}),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the records", Type: []history.Record(nil)},
+		Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.queryHistory(ctx, a) },
+	}, mergeRecords))
 }
 
 func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Record, error) {

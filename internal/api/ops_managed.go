@@ -1,9 +1,6 @@
 package api
 
 import (
-	"cmp"
-	"context"
-	"fmt"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -14,7 +11,6 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/state/history"
 )
 
 // This file describes managed processes for ops.status, ops.apps, ops.why and ops.nodes. It asks no other node, so that
@@ -120,42 +116,6 @@ func newManagedProgram(view *cluster.View, p *cluster.ProcessView, list doctor.L
 		})
 	}
 	return program
-}
-
-// explainManagedApplication implements ops.why for the name of a managed application. Its state is that of the first
-// process that should run and is not RUNNING. Otherwise it is RUNNING if any process is.
-func (o *operations) explainManagedApplication(ctx context.Context, name string) explanation {
-	view, client := o.nodes.View().WithVerdicts(), caller.From(ctx)
-	e := explanation{name: name, causes: []history.Record{}}
-	var lines []string
-	var lacking, running string
-	for _, p := range listing.VisibleManaged(view, client, name) {
-		for _, c := range listing.CurrentCopies(view, p) {
-			lines = append(lines, describeCopy(p.Namespec, c.State.String(), c.Nick, listing.ExplainCopy(view, p, c)))
-			if c.State == process.Running {
-				running = c.State.String()
-			} else if p.Desired {
-				lacking = cmp.Or(lacking, c.State.String())
-			}
-		}
-	}
-	if client.MayAccessAll(name) {
-		e.causes = o.findCauses(ctx, name)
-	}
-	e.setState(cmp.Or(lacking, running, process.Stopped.String()), lines...)
-	return e
-}
-
-// describeCopy returns the line of ops.why for one process of an application. nick and reason may be empty.
-func describeCopy(name process.Namespec, state, nick, reason string) string {
-	line := fmt.Sprintf("%s is %s", name, state)
-	if nick != "" {
-		line += " on " + nick
-	}
-	if reason != "" {
-		line += ": " + reason
-	}
-	return line
 }
 
 // countManagedByNick counts the managed processes that are up and that the caller may see. Jobs do not count.

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -99,27 +98,4 @@ func ownerMethods(owners Owners) []rpc.Method {
 			},
 		},
 	}
-}
-
-// describeLease returns the lines of ops.why that say which node holds the lease of a process, or why no node
-// can acquire it.
-func describeLease(owners Owners, ns process.Namespec) []string {
-	if owners == nil || !owners.Ownership(ns).Leased {
-		return nil
-	}
-	if owners.Ownership(ns).Job.Stopped {
-		return []string{"a user has stopped the job in the whole cluster: " +
-			"supervisorctl start " + ns.String() + " resumes it"}
-	}
-	if reason := owners.NoMajority(); reason != "" {
-		return []string{"it is under QUORUM, and " + reason}
-	}
-	for _, o := range owners.List() {
-		if o.Name == ns.String() {
-			return []string{fmt.Sprintf(
-				"%s owns it with the fencing token %d; its lease ends in %.0f s unless it is renewed",
-				o.Node, o.Token, o.Until)}
-		}
-	}
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -34,7 +35,7 @@ func TestWhyAndAppsKnowAFailedFirstDeploy(t *testing.T) {
 
 	_, _, log := apitest.NewScriptedDaemon(t)
 	d := apitest.NewDaemon(t, "", func(d *apitest.Daemon) { d.Deps.History, d.Deps.Problems = log, fixedLister{list: list} })
-	var w api.Why
+	var w why.Why
 	value, err := d.Call("ops.why", "shop")
 	if err != nil || rpc.Assign(&w, value) != nil || !strings.Contains(w.Text, failed.Reason) {
 		t.Errorf("why: got %v, %v", value, err)

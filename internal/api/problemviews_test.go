@@ -1,15 +1,12 @@
 package api
 
 import (
-	"slices"
 	"testing"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/state/history"
 )
 
 func TestStateOfAppFollowsItsProblems(t *testing.T) {
@@ -28,54 +25,6 @@ func TestStateOfAppFollowsItsProblems(t *testing.T) {
 		app := newApp("shop", []*cluster.ProgramView{web}, list, caller.Caller{})
 		if app.State != tt.state || len(app.Problems) != tt.listed || len(app.Unknown) != 1 {
 			t.Errorf("%s: got %+v, want %s with %d problems", tt.problem.Check, app, tt.state, tt.listed)
-		}
-	}
-}
-
-func TestWhyLeadsWithProblems(t *testing.T) {
-	problem := doctor.Problem{
-		Severity: doctor.Error, Check: doctor.Log, Node: "n2", Name: "web", Problem: "its output is lost",
-		Hint: "make room", Impact: "no log", Evidence: []string{"no space"}, Command: "df",
-	}
-	now := time.Now()
-	record := history.Record{Time: history.FormatTime(now), Text: "record"}
-	e := explanation{problems: []doctor.Problem{problem}, causes: []history.Record{record}}
-	e.setState("RUNNING", "web is RUNNING", "its output is lost")
-	e.addUnknown([]string{"n3"})
-	e.add(whyNextRun, "its next run is soon")
-	why := e.render("web", now)
-	summary := []string{"web is RUNNING", "unknown: there may be further problems on n3", "its next run is soon"}
-	if !slices.Equal(why.Summary, summary) {
-		t.Errorf("got the summary %q, want %q", why.Summary, summary)
-	}
-	got := why.Text
-	want := `web is RUNNING
-error (log) n2 web: its output is lost
-    make room
-    impact: no log
-    | no space
-    next: df
-unknown: there may be further problems on n3
-
-` + formatTime(now, now) + " record"
-	if got != want {
-		t.Errorf("got:\n%s\nwant:\n%s", got, want)
-	}
-}
-
-func TestWhyQuotesNoUnrelatedRollout(t *testing.T) {
-	records := []history.Record{
-		{Kind: history.Config, Name: "shop", Event: history.EventRolloutEnded, Text: "old failure"},
-		{Kind: history.Config, Name: "shop", Text: "update"},
-		{Kind: history.Config, Name: "shop", Event: history.EventRolloutEnded, Text: "last result"},
-	}
-	for name, want := range map[string][]string{"shop": {"update", "last result"}, "shop:web": {"update"}} {
-		var got []string
-		for _, r := range dropUnrelatedRollouts(records, name) {
-			got = append(got, r.Text)
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/reference"
 	"github.com/supvisors/supvisors/internal/api/supvisors"
+	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
@@ -23,6 +24,7 @@ func listMethods(deps Deps, o *operations) []rpc.Method {
 		updateMethods(deps),
 		opsMethods(deps),
 		o.methods(),
+		[]rpc.Method{newExplainer(deps, o).Method()},
 		ownerMethods(deps.Owners),
 		controlMethods(o),
 		nodeListMethods(o, deps.StateDir),
@@ -56,6 +58,32 @@ func supvisorsMethods(deps Deps) []rpc.Method {
 		CheckRestarts: deps.CheckRestarts,
 		RulesProblems: deps.RulesProblems,
 	})
+}
+
+func newExplainer(deps Deps, o *operations) *why.Explainer {
+	return why.NewExplainer(why.Deps{
+		Supervisor:   deps.Supervisor,
+		Scheduler:    deps.Scheduler,
+		Nodes:        o.nodes,
+		History:      deps.History,
+		Crashes:      deps.Crashes,
+		Traffic:      deps.Traffic,
+		ListProblems: o.listCallerProblems,
+		Running:      deps.Running,
+		ReadConfig:   deps.ReadConfig,
+		CatchUp:      deps.CatchUp,
+
+		IsClustered:   deps.IsClustered,
+		Options:       deps.Options,
+		Owners:        deps.Owners,
+		RulesProblems: deps.RulesProblems,
+		RulesPaths:    deps.RulesPaths,
+	})
+}
+
+// NewProcessExplainer returns the function that explains the state of a process of this node.
+func NewProcessExplainer(deps Deps) why.ProcessExplainer {
+	return newExplainer(deps, newOperations(deps)).ExplainProcess
 }
 
 // allMethods returns the declarations of all methods. Their handlers must not be called.

@@ -17,7 +17,7 @@ var mapType = reflect.TypeFor[rpc.Map]()
 // Go name alone says too little, as in CrashReport.
 func structName(t reflect.Type) string {
 	switch pkg := path.Base(t.PkgPath()); pkg {
-	case "api", "supvisors", "ops", "cluster":
+	case "api", "supvisors", "why", "ops", "cluster":
 		return t.Name()
 	case "output":
 		return "Log" + t.Name() // OutputLine is a type of package ops.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/access/auth"
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
@@ -49,7 +49,7 @@ type Deps struct {
 	// startGate is the result of CaughtUp. It is set by Open.
 	startGate <-chan struct{}
 	// explainProcess and directory are set by Connect.
-	explainProcess api.ProcessExplainer
+	explainProcess why.ProcessExplainer
 	directory      *discovery.Directory
 }
 
@@ -81,7 +81,7 @@ func NewPart(deps Deps) *Part {
 
 // Connect supplies the results of the parts that open later because they depend on this part. It must be called
 // before the daemon serves requests.
-func (p *Part) Connect(explain api.ProcessExplainer, directory *discovery.Directory, templates Templates) {
+func (p *Part) Connect(explain why.ProcessExplainer, directory *discovery.Directory, templates Templates) {
 	p.deps.explainProcess = explain
 	p.deps.directory = directory
 	p.sets.directory, p.sets.templates = directory, templates

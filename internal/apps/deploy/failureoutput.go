@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history/crash"
@@ -27,7 +27,7 @@ func (d *driver) explainFailure(err error) error {
 		return err
 	}
 	quoted, f := d.quoteFailure(bad)
-	summary := api.ProcessSummary{Headline: err.Error()}
+	summary := why.ProcessSummary{Headline: err.Error()}
 	if bad.Reason == "" {
 		summary = d.deps.explainProcess(d.ctx, bad.Info.Namespec())
 		exit := doctor.DescribeExit(&bad.Info)

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -234,11 +234,11 @@ func TestCatchUpIsShownAndRetried(t *testing.T) {
 	awaitSteps(late, "prepare", "begin end begin")
 	const reason = "the node first catches up with release 2 of web"
 	var info ops.ProcessInfo
-	var why api.Why
+	var explanation why.Why
 	late.MustCall(&info, "supervisor.getProcessInfo", "web")
-	late.MustCall(&why, "ops.why", "web", true)
+	late.MustCall(&explanation, "ops.why", "web", true)
 	has(t, "status", info.Description, reason)
-	has(t, "why", why.Text, reason)
+	has(t, "why", explanation.Text, reason)
 	awaitBehind(late, reason)
 
 	removeFile(late, "prepare.hold")

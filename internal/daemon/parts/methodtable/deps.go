@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/supvisors"
+	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
@@ -70,7 +71,7 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 func (p *Part) Table() *rpc.Table { return p.table }
 
 // ProcessExplainer returns the function that explains the state of a process of this node.
-func (p *Part) ProcessExplainer() api.ProcessExplainer {
+func (p *Part) ProcessExplainer() why.ProcessExplainer {
 	return api.NewProcessExplainer(p.apiDeps)
 }
 

@@ -1,4 +1,4 @@
-package api_test
+package why_test
 
 import (
 	"log/slog"
@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/apitest"
+	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history"
@@ -99,7 +99,7 @@ func TestWhyOnAbsentNode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var reason api.Why
+			var reason why.Why
 			if err := rpc.Assign(&reason, value); err != nil {
 				t.Fatal(err)
 			}

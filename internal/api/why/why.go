@@ -1,4 +1,4 @@
-package api
+package why
 
 import (
 	"cmp"
@@ -37,12 +37,12 @@ const (
 
 // explain implements ops.why, which explains the state of a process or a node. If localOnly is true, it does
 // not query other nodes.
-func (o *operations) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
+func (x *Explainer) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
 	if localOnly {
-		e, _ := o.describeLocally(ctx, process.ParseNamespec(name))
+		e, _ := x.describeLocally(ctx, process.ParseNamespec(name))
 		return e.render(name, time.Now()), nil
 	}
-	e, err := o.explainWithProblems(ctx, name)
+	e, err := x.explainWithProblems(ctx, name)
 	if err != nil {
 		return Why{}, err
 	}
@@ -71,62 +71,60 @@ func (s ProcessSummary) Lines() []string {
 	return slices.Concat([]string{s.Headline}, s.Output, s.Advice)
 }
 
-// NewProcessExplainer returns the ProcessExplainer of a daemon.
-func NewProcessExplainer(deps Deps) ProcessExplainer { return newOperations(deps).explainProcess }
-
-func (o *operations) explainProcess(ctx context.Context, ns process.Namespec) ProcessSummary {
-	p, err := o.sup.Process(ns)
+// ExplainProcess is the ProcessExplainer of the daemon.
+func (x *Explainer) ExplainProcess(ctx context.Context, ns process.Namespec) ProcessSummary {
+	p, err := x.deps.Supervisor.Process(ns)
 	if err != nil {
 		return ProcessSummary{}
 	}
-	return o.summarize(ctx, &p, time.Now())
+	return x.summarize(ctx, &p, time.Now())
 }
 
 // explainWithProblems begins the explanation of an app or a program with its open problems. For a process or a node,
 // the problems follow the first line, in which scripts expect the state.
-func (o *operations) explainWithProblems(ctx context.Context, name string) (e explanation, err error) {
+func (x *Explainer) explainWithProblems(ctx context.Context, name string) (e explanation, err error) {
 	// A node that hangs delays both the list and the explanation, so both are requested concurrently.
 	listed := make(chan doctor.List, 1)
-	go func() { listed <- o.listCallerProblems(ctx) }()
-	view, ns := o.scheduler.View(), process.ParseNamespec(name)
-	program, _ := o.findReplicas(ns)
+	go func() { listed <- x.deps.ListProblems(ctx) }()
+	view, ns := x.deps.Scheduler.View(), process.ParseNamespec(name)
+	program, _ := x.deps.Scheduler.View().FindReplicas(ns)
 	isApp := view.NamesApp(name)
 	switch {
 	case isApp:
-		e = o.explainApp(ctx, name, view.ProgramsOf(name))
-	case listing.NamesApplication(o.nodes.View(), name):
-		e, isApp = o.explainManagedApplication(ctx, name), true
+		e = x.explainApp(ctx, name, view.ProgramsOf(name))
+	case listing.NamesApplication(x.deps.Nodes.View(), name):
+		e, isApp = x.explainManagedApplication(ctx, name), true
 	case program != nil:
-		e, err = o.explainReplicas(ctx, ns, program)
+		e, err = x.explainReplicas(ctx, ns, program)
 	default:
-		e, err = o.explainEverywhere(ctx, name)
+		e, err = x.explainEverywhere(ctx, name)
 	}
 	list := <-listed
 	if err != nil {
 		if !list.HasFailedDeploy(name) {
 			return explanation{}, err
 		}
-		e, isApp = o.explainApp(ctx, name, nil), true
+		e, isApp = x.explainApp(ctx, name, nil), true
 	}
 	switch {
 	case isApp:
 		e.problems, e.leadsWithProblems = list.OfApp(name), true
 	case program != nil && ns == program.Name:
 		e.problems, e.leadsWithProblems = list.OfProgram(program), e.name == ns.String()
-	case o.nodes.View().Process(ns) == nil && len(o.nodes.View().Resolve(name)) == 1:
+	case x.deps.Nodes.View().Process(ns) == nil && len(x.deps.Nodes.View().Resolve(name)) == 1:
 		e.problems = list.OfNode(e.name)
 	default:
 		e.problems = list.OfProcess(e.name)
 	}
 	if isApp {
-		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, view.ProgramsOf(name)...)...)
+		e.add(whyDetail, x.describeFailingPaths(ctx, e.problems, view.ProgramsOf(name)...)...)
 	} else if program != nil {
-		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, program)...)
+		e.add(whyDetail, x.describeFailingPaths(ctx, e.problems, program)...)
 		e.add(whyDetail, describeSharedPort(program, e.problems)...)
 	}
 	isAppOrProgram := isApp || program != nil
 	if isAppOrProgram && e.state != process.Running.String() {
-		e.addReason(explainClusterWait(o.nodes.View(), o.clusterOptions))
+		e.addReason(explainClusterWait(x.deps.Nodes.View(), x.deps.Options))
 	}
 	e.addUnknown(list.Unknown)
 	if program != nil {
@@ -139,24 +137,24 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 
 // describeLocally returns what this node knows about a process. The history can have causes even if the process does
 // not exist on this node.
-func (o *operations) describeLocally(ctx context.Context, ns process.Namespec) (e explanation, exists bool) {
-	e = explanation{name: ns.String(), causes: o.findCauses(ctx, ns.String())}
-	summary := o.explainProcess(ctx, ns)
+func (x *Explainer) describeLocally(ctx context.Context, ns process.Namespec) (e explanation, exists bool) {
+	e = explanation{name: ns.String(), causes: x.findCauses(ctx, ns.String())}
+	summary := x.ExplainProcess(ctx, ns)
 	e.setState(summary.State, summary.Lines()...)
-	e.add(whyDetail, o.describeInheritedDirectory(ns)...)
-	e.notes = o.reviewConfig(ctx, ns.String())
+	e.add(whyDetail, x.describeInheritedDirectory(ns)...)
+	e.notes = x.reviewConfig(ctx, ns.String())
 	return e, summary.State != ""
 }
 
 // describeInheritedDirectory names the working directory of a plain program that crashes at its start and has no option
 // directory. Its relative paths may be the cause.
-func (o *operations) describeInheritedDirectory(ns process.Namespec) []string {
-	p, err := o.sup.Process(ns)
+func (x *Explainer) describeInheritedDirectory(ns process.Namespec) []string {
+	p, err := x.deps.Supervisor.Process(ns)
 	if err != nil || p.Spec.Replica != nil || p.Spec.Directory != "" {
 		return nil
 	}
 	failsToStart := p.Info.State == process.Fatal || p.Info.State == process.Backoff
-	if !failsToStart || o.lastCrash(&p.Info) == nil {
+	if !failsToStart || x.lastCrash(&p.Info) == nil {
 		return nil
 	}
 	directory, err := os.Getwd()
@@ -167,49 +165,49 @@ func (o *operations) describeInheritedDirectory(ns process.Namespec) []string {
 }
 
 // explainEverywhere explains a process with the knowledge of all nodes.
-func (o *operations) explainEverywhere(ctx context.Context, name string) (explanation, error) {
-	if o.cluster == nil {
-		return o.explainStandalone(ctx, name)
+func (x *Explainer) explainEverywhere(ctx context.Context, name string) (explanation, error) {
+	if !x.deps.IsClustered {
+		return x.explainStandalone(ctx, name)
 	}
-	return o.explainInCluster(ctx, name)
+	return x.explainInCluster(ctx, name)
 }
 
 // explainStandalone explains a process of this daemon, which is the only node.
-func (o *operations) explainStandalone(ctx context.Context, name string) (explanation, error) {
+func (x *Explainer) explainStandalone(ctx context.Context, name string) (explanation, error) {
 	ns := process.ParseNamespec(name)
-	e, exists := o.describeLocally(ctx, ns)
+	e, exists := x.describeLocally(ctx, ns)
 	if !exists {
 		return explanation{}, rpc.NewFault(rpc.BadName, name)
 	}
-	e.add(whyDetail, o.explainStoppedSchedule(ns)...)
+	e.add(whyDetail, x.explainStoppedSchedule(ns)...)
 	return e, nil
 }
 
 // explainInCluster merges what all nodes know about a process. If no node has the process, name refers to a node.
-func (o *operations) explainInCluster(ctx context.Context, name string) (explanation, error) {
+func (x *Explainer) explainInCluster(ctx context.Context, name string) (explanation, error) {
 	ns, now := process.ParseNamespec(name), time.Now()
-	e, exists := o.describeLocally(ctx, ns)
+	e, exists := x.describeLocally(ctx, ns)
 	e.namesNodes = true
-	view := o.nodes.View()
+	view := x.deps.Nodes.View()
 	clusterProcess := view.Process(ns)
 	if clusterProcess == nil && !exists {
-		return o.explainNode(ctx, view, name, now)
+		return x.explainNode(ctx, view, name, now)
 	}
 	isManaged := isManagedProcess(view, clusterProcess)
 	if isManaged && len(clusterProcess.Running) == 0 {
 		view = view.WithVerdicts()
 	}
 	// The name "all" is always valid, so the error can be ignored.
-	others, _ := o.nodes.ResolveTargets([]any{"all"})
+	others, _ := x.deps.Nodes.ResolveTargets([]any{"all"})
 	others = slices.DeleteFunc(others, func(t topology.Target) bool { return t.Identifier == "" })
 	latest := newestChange(e.causes)
 	var running []string
 	if e.state == process.Running.String() {
-		running = append(running, o.history.Node())
+		running = append(running, x.deps.History.Node())
 	}
 	var responders []topology.Target
-	notes := map[string][]ops.ConfigNote{o.history.Node(): e.notes}
-	for i, response := range o.nodes.CallNodes(ctx, others, "ops.why", name, true) {
+	notes := map[string][]ops.ConfigNote{x.deps.History.Node(): e.notes}
+	for i, response := range x.deps.Nodes.CallNodes(ctx, others, "ops.why", name, true) {
 		var other ops.Why[history.Record]
 		if response.Error != "" || rpc.Assign(&other, response.Value) != nil {
 			// Nodes that do not respond are skipped.
@@ -239,7 +237,7 @@ func (o *operations) explainInCluster(ctx context.Context, name string) (explana
 	}
 	absent := findAbsentCopy(view, clusterProcess, responders, e.state != "")
 	if absent != nil {
-		loss := o.findLoss(ctx, absent.node, responders)
+		loss := x.findLoss(ctx, absent.node, responders)
 		e.causes = append(e.causes, loss...)
 		e.setState(clusterProcess.Shown.String(), absent.headline(clusterProcess, loss, now))
 		e.add(whyDetail, absent.explainStay(view, clusterProcess)...)
@@ -255,7 +253,7 @@ func (o *operations) explainInCluster(ctx context.Context, name string) (explana
 	hasVerdict := e.state == process.Stopped.String() && absent == nil &&
 		(clusterProcess == nil || clusterProcess.Explanation() == "")
 	if isManaged && !hasVerdict && len(running) == 0 && isDue(view, clusterProcess) {
-		e.addReason(explainObstacle(view, clusterProcess, o.clusterOptions))
+		e.addReason(explainObstacle(view, clusterProcess, x.deps.Options))
 	}
 	saysRunning := e.state == process.Running.String()
 	if len(running) > 0 && (!saysRunning || needsNodeLine(view, clusterProcess)) {
@@ -263,8 +261,8 @@ func (o *operations) explainInCluster(ctx context.Context, name string) (explana
 		e.add(whyDetail, "it is RUNNING on "+strings.Join(running, ", "))
 	}
 	e.add(whyDetail, describeAwaitedExit(view, clusterProcess)...)
-	e.add(whyDetail, describeLease(o.owners, ns)...)
-	e.add(whyDetail, o.explainStoppedSchedule(ns)...)
+	e.add(whyDetail, describeLease(x.deps.Owners, ns)...)
+	e.add(whyDetail, x.explainStoppedSchedule(ns)...)
 	slices.SortStableFunc(e.causes, func(a, b history.Record) int { return cmp.Compare(b.Time, a.Time) })
 	if len(e.causes) > maxCauses {
 		rest := e.causes[maxCauses-1:]
@@ -293,15 +291,15 @@ func newestChange(causes []history.Record) string {
 
 // findCauses returns the local history records that led to the state of a process, newest first. They go back
 // to the beginning of its current run or of its stop.
-func (o *operations) findCauses(ctx context.Context, name string) []history.Record {
+func (x *Explainer) findCauses(ctx context.Context, name string) []history.Record {
 	ns := process.ParseNamespec(name)
 	client := caller.From(ctx)
 	groupName := process.Namespec{Group: ns.Group}.String()
 	owners := []string{groupName, ns.Group}
-	if p, _ := o.findReplicas(ns); p != nil {
+	if p, _ := x.deps.Scheduler.View().FindReplicas(ns); p != nil {
 		owners = append(owners, p.Name.String())
 	}
-	records := o.history.Select(history.Query{
+	records := x.deps.History.Select(history.Query{
 		Limit: 5 * maxCauses,
 		Filter: func(r *history.Record) bool {
 			return r.Name == name || r.Kind != history.Process && slices.Contains(owners, r.Name) &&
@@ -320,7 +318,7 @@ func (o *operations) findCauses(ctx context.Context, name string) []history.Reco
 	}
 	// In a crash loop, automatic restarts fill the list. The record of the original start is added anyway.
 	if len(causes) == maxCauses && !slices.ContainsFunc(causes, isInitialStart) {
-		first := o.history.Select(history.Query{
+		first := x.deps.History.Select(history.Query{
 			Limit:  1,
 			Filter: func(r *history.Record) bool { return r.Name == name && isInitialStart(*r) },
 		})
@@ -365,7 +363,7 @@ func stateSince(i *process.Info) time.Time {
 
 // summarize returns the first lines of the ops.why text for a local process: its state, the reasons and its
 // last output.
-func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now time.Time) ProcessSummary {
+func (x *Explainer) summarize(ctx context.Context, p *supervisor.Process, now time.Time) ProcessSummary {
 	i := &p.Info
 	text := i.Namespec().String() + " is " + i.State.String()
 	if since := stateSince(i); !since.IsZero() {
@@ -378,7 +376,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 		} else if i.Waiting != "" {
 			reasons = append(reasons, "waits for "+i.Waiting)
 		}
-		if failure := o.sup.AwaitedCheckFailure(i.Namespec()); failure != nil {
+		if failure := x.deps.Supervisor.AwaitedCheckFailure(i.Namespec()); failure != nil {
 			reasons = append(reasons, "last response: "+failure.Error())
 		}
 		if how := doctor.DescribeExit(i); how != "" {
@@ -391,7 +389,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	if i.Runs > 0 {
 		reasons = append(reasons, fmt.Sprintf("%d runs are in progress (overlap=allow)", i.Runs))
 	}
-	last := o.lastCrash(i)
+	last := x.lastCrash(i)
 	if last != nil && last.Cause != "" && i.State != process.Running {
 		reasons = append(reasons, last.Cause)
 	}
@@ -403,12 +401,12 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 			reasons = append(reasons, problem.Problem+", since "+formatTime(cmp.Or(i.Unhealthy.Since, i.Start), now))
 		}
 	}
-	idle := o.explainIdle(p)
+	idle := x.explainIdle(p)
 	if idle.clause != "" {
 		reasons = append(reasons, idle.clause)
 	}
 	if i.Start.IsZero() && i.State == process.Stopped {
-		if reason := o.catchUp(); reason != "" {
+		if reason := x.deps.CatchUp(); reason != "" {
 			reasons = append(reasons, reason)
 		}
 	}
@@ -416,7 +414,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 		text += ": " + strings.Join(reasons, ", ")
 	}
 	s := ProcessSummary{State: i.State.String(), Headline: text}
-	label, output := o.lastOutput(ctx, i, last)
+	label, output := x.lastOutput(ctx, i, last)
 	if words := crash.LastLine(output); words != "" {
 		if at := crash.FindCause(output); at >= 0 && output[at] != words && last != nil {
 			s.Output = append(s.Output, "exception: "+output[at])
@@ -432,13 +430,13 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	if i.Cause.Kind.IsLostLease() {
 		s.Advice = append(s.Advice, "it was last stopped because it had lost its lease: "+doctor.LostLeaseHint)
 	}
-	if lost := o.sup.LogProblem(i.Namespec()); lost != "" {
+	if lost := x.deps.Supervisor.LogProblem(i.Namespec()); lost != "" {
 		s.Advice = append(s.Advice, "its output is lost: "+lost)
 	}
 	for _, problem := range doctor.UnenforcedLimits(p) {
 		s.Advice = append(s.Advice, problem.Problem+": "+problem.Hint)
 	}
-	for _, p := range doctor.Survivors(o.sup.Survivors()) {
+	for _, p := range doctor.Survivors(x.deps.Supervisor.Survivors()) {
 		if p.Name == i.Namespec().String() {
 			s.Advice = append(s.Advice, p.Problem+": "+p.Hint)
 		}
@@ -447,7 +445,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 }
 
 // explainNode implements ops.why for the name of a node.
-func (o *operations) explainNode(
+func (x *Explainer) explainNode(
 	ctx context.Context, view *cluster.View, name string, now time.Time,
 ) (explanation, error) {
 	found := view.Resolve(name)
@@ -455,7 +453,7 @@ func (o *operations) explainNode(
 		return explanation{}, rpc.NewFault(rpc.BadName, name)
 	}
 	i := found[0]
-	e := explanation{name: i.Nick, state: i.State.String(), causes: o.findCauses(ctx, i.Nick), namesNodes: true}
+	e := explanation{name: i.Nick, state: i.State.String(), causes: x.findCauses(ctx, i.Nick), namesNodes: true}
 	line := strings.Join(append([]string{i.Nick + " is " + e.state}, i.Reasons()...), ", ")
 	if i.State == cluster.InstanceStopped || i.State == cluster.InstanceFailed {
 		switch {
@@ -480,22 +478,13 @@ func formatTime(t, now time.Time) string {
 	return t.Format("2006-01-02 15:04:05")
 }
 
-// findProcess returns the local process with the given name, or a BAD_NAME fault.
-func (o *operations) findProcess(name string) (supervisor.Process, error) {
-	p, err := o.sup.Process(process.ParseNamespec(name))
-	if err != nil {
-		err = rpc.NewFault(rpc.BadName, name)
-	}
-	return p, err
-}
-
 // lastCrash returns the crash report for the last run of a process, or nil if that run did not crash.
-func (o *operations) lastCrash(i *process.Info) *crash.Report {
+func (x *Explainer) lastCrash(i *process.Info) *crash.Report {
 	// An earlier crash is irrelevant if the process was started on request since then.
 	if i.Stop.IsZero() || i.PID != 0 && i.Restarts == 0 {
 		return nil
 	}
-	reports := o.crashes.Select(isName(i.Namespec().String()))
+	reports := x.deps.Crashes.Select(func(name string) bool { return name == i.Namespec().String() })
 	if len(reports) == 0 || reports[0].When().Before(i.Stop.Truncate(time.Microsecond)) {
 		return nil
 	}
@@ -505,7 +494,7 @@ func (o *operations) lastCrash(i *process.Info) *crash.Report {
 // lastOutput returns the last output lines of a process, and a label for them. If the process was restarted
 // after a crash, the lines are from the crashed run. Otherwise they are from the latest run, and there are none
 // while the process is RUNNING.
-func (o *operations) lastOutput(ctx context.Context, i *process.Info, last *crash.Report) (string, []string) {
+func (x *Explainer) lastOutput(ctx context.Context, i *process.Info, last *crash.Report) (string, []string) {
 	if i.PID != 0 && last != nil && crash.LastLine(last.Output) != "" {
 		return "last output of the previous run", last.Output
 	}
@@ -515,6 +504,6 @@ func (o *operations) lastOutput(ctx context.Context, i *process.Info, last *cras
 	ctx, end := context.WithTimeout(ctx, lastOutputTimeout)
 	defer end()
 	// After an error or a timeout, the explanation simply omits the output.
-	lines, _ := o.sup.LastLines(ctx, i.Namespec())
+	lines, _ := x.deps.Supervisor.LastLines(ctx, i.Namespec())
 	return "last output", lines
 }

@@ -1,4 +1,4 @@
-package api
+package why
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 )
 
 // explainReplicas implements ops.why for the name of a replica or of a replicated program.
-func (o *operations) explainReplicas(
+func (x *Explainer) explainReplicas(
 	ctx context.Context, name process.Namespec, p *cluster.ProgramView,
 ) (explanation, error) {
 	var replicas []cluster.ReplicaView
@@ -28,16 +28,16 @@ func (o *operations) explainReplicas(
 	state, lines := summarizeReplicas(p, replicas)
 	hasSeveralNumbered := len(replicas) > 1 && !p.Options.IsOnAllNodes
 	if len(replicas) == 0 || replicas[0].Info == nil || hasSeveralNumbered {
-		e := explanation{name: name.String(), causes: o.findCauses(ctx, name.String())}
+		e := explanation{name: name.String(), causes: x.findCauses(ctx, name.String())}
 		e.setState(state, lines...)
-		e.notes = o.reviewConfig(ctx, p.Name.String())
-		if len(o.nodes.View().Instances) > 1 {
-			e.notes = ops.MergeConfigNotes(map[string][]ops.ConfigNote{o.history.Node(): e.notes})
+		e.notes = x.reviewConfig(ctx, p.Name.String())
+		if len(x.deps.Nodes.View().Instances) > 1 {
+			e.notes = ops.MergeConfigNotes(map[string][]ops.ConfigNote{x.deps.History.Node(): e.notes})
 		}
 		return e, nil
 	}
 	// The name stands for one process name, about which the nodes know more than the scheduler does.
-	e, err := o.explainEverywhere(ctx, replicas[0].Name.String())
+	e, err := x.explainEverywhere(ctx, replicas[0].Name.String())
 	if len(replicas) == 1 {
 		lines = []string{"its node is " + replicas[0].Nick}
 		if reason := replicas[0].Reason; reason != "" {
@@ -50,7 +50,7 @@ func (o *operations) explainReplicas(
 
 // explainApp implements ops.why for the name of an app. Its state is that of the first replica that is not RUNNING, if
 // any. Jobs and programs without replicas do not count for the state.
-func (o *operations) explainApp(ctx context.Context, name string, programs []*cluster.ProgramView) explanation {
+func (x *Explainer) explainApp(ctx context.Context, name string, programs []*cluster.ProgramView) explanation {
 	client := caller.From(ctx)
 	e := explanation{name: name, causes: []history.Record{}}
 	var lines []string
@@ -69,7 +69,7 @@ func (o *operations) explainApp(ctx context.Context, name string, programs []*cl
 		}
 	}
 	if client.MayAccessAll(name) {
-		e.causes = o.findCauses(ctx, name)
+		e.causes = x.findCauses(ctx, name)
 	}
 	e.setState(cmp.Or(e.state, process.Stopped.String()), lines...)
 	return e
@@ -98,4 +98,20 @@ func describeSharedPort(p *cluster.ProgramView, problems []doctor.Problem) []str
 		return nil
 	}
 	return []string{"the replicas on a node share any fixed port; set the option port, and write %(port)d in the command"}
+}
+
+// describeFailingPaths returns the lines of ops.why about the failed requests to the programs.
+func (x *Explainer) describeFailingPaths(
+	ctx context.Context, problems []doctor.Problem, programs ...*cluster.ProgramView,
+) (lines []string) {
+	hasDomain := func(p *cluster.ProgramView) bool { return p.Options.HasDomain }
+	if !slices.ContainsFunc(programs, hasDomain) {
+		return nil
+	}
+	describe := x.deps.Traffic.Recent(ctx, nil)
+	for _, p := range programs {
+		traffic := describe(p.Name)
+		lines = append(lines, traffic.FailingPathLines(p.Name.String(), listing.Problems(problems))...)
+	}
+	return lines
 }

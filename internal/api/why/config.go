@@ -1,4 +1,4 @@
-package api
+package why
 
 import (
 	"cmp"
@@ -30,21 +30,21 @@ const (
 
 // reviewConfig returns the notes about the programs that a name selects in the files of this node. The programs need
 // not be loaded. An app has no notes, because its deploy has checked and loaded it.
-func (o *operations) reviewConfig(ctx context.Context, name string) []ops.ConfigNote {
+func (x *Explainer) reviewConfig(ctx context.Context, name string) []ops.ConfigNote {
 	isDeployed := func(p *cluster.ProgramView) bool { return p.Definition.Version > 0 }
-	programs := o.scheduler.View().ProgramsOf(process.ParseNamespec(name).Group)
+	programs := x.deps.Scheduler.View().ProgramsOf(process.ParseNamespec(name).Group)
 	if slices.ContainsFunc(programs, isDeployed) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, configReviewTimeout)
 	defer cancel()
-	review := configReview{sup: o.sup, name: name, client: caller.From(ctx), maySeeSecrets: faults.MaySeeSecrets(ctx)}
+	review := configReview{sup: x.deps.Supervisor, name: name, client: caller.From(ctx), maySeeSecrets: faults.MaySeeSecrets(ctx)}
 	found := make(chan []ops.ConfigNote, 1)
 	select {
-	case o.configReviewSlot <- struct{}{}:
+	case x.configReviewSlot <- struct{}{}:
 		go func() {
-			found <- review.collectNotes(o.readConfig(""))
-			<-o.configReviewSlot
+			found <- review.collectNotes(x.deps.ReadConfig(""))
+			<-x.configReviewSlot
 		}()
 	case <-ctx.Done():
 	}

@@ -1,6 +1,8 @@
-package api
+package why
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +12,9 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -23,12 +27,12 @@ type idleReason struct {
 
 // explainIdle returns why a STOPPED process of this node is not started. The cluster starts a managed process, so its
 // option autostart explains nothing.
-func (o *operations) explainIdle(local *supervisor.Process) idleReason {
+func (x *Explainer) explainIdle(local *supervisor.Process) idleReason {
 	if local.Info.State != process.Stopped || local.Spec.Replica != nil {
 		return idleReason{}
 	}
-	view, options := o.nodes.View(), o.clusterOptions
-	p, hasRules := view.Process(local.Info.Namespec()), o.hasRulesFiles()
+	view, options := x.deps.Nodes.View(), x.deps.Options
+	p, hasRules := view.Process(local.Info.Namespec()), x.hasRulesFiles()
 	isManaged := isManagedProcess(view, p)
 	if isManaged && len(p.Running) == 0 {
 		view = view.WithVerdicts()
@@ -50,7 +54,7 @@ func (o *operations) explainIdle(local *supervisor.Process) idleReason {
 	reason := idleReason{clause: "no user has started it, and it has autostart=false"}
 	mayExpectClusterStart := hasRules || len(view.Instances) > 1
 	if !isManaged && mayExpectClusterStart {
-		reason.advice = "the cluster does not start it, because " + o.explainUnmanaged(local.Spec.Group)
+		reason.advice = "the cluster does not start it, because " + x.explainUnmanaged(local.Spec.Group)
 	}
 	return reason
 }
@@ -61,22 +65,24 @@ func isManagedProcess(view *cluster.View, p *cluster.ProcessView) bool {
 }
 
 // explainUnmanaged returns why an application has no rules.
-func (o *operations) explainUnmanaged(application string) string {
+func (x *Explainer) explainUnmanaged(application string) string {
 	isError := func(p rules.Problem) bool { return !p.Warning }
 	isAboutRulesFiles := func(p config.Problem) bool { return p.Key == "rules_files" }
 	switch {
-	case !o.hasRulesFiles() && slices.ContainsFunc(o.running.Warnings, isAboutRulesFiles):
+	case !x.hasRulesFiles() && slices.ContainsFunc(x.deps.Running.Warnings, isAboutRulesFiles):
 		return "no rules are loaded: rules_files matches no file; supvisors check shows the pattern"
-	case !o.hasRulesFiles():
+	case !x.hasRulesFiles():
 		return "no rules are loaded; the option rules_files in [rpcinterface:supvisors] names their files, " +
 			"and a set has them in its *.xml files"
-	case o.rulesProblems != nil && slices.ContainsFunc(*o.rulesProblems(), isError):
+	case x.deps.RulesProblems != nil && slices.ContainsFunc(*x.deps.RulesProblems(), isError):
 		return "the rules could not be loaded; supervisorctl doctor shows the file and the mistake"
 	}
 	return "no rule matches the application " + application
 }
 
-func (o *operations) hasRulesFiles() bool { return o.rulesPaths != nil && len(o.rulesPaths()) > 0 }
+func (x *Explainer) hasRulesFiles() bool {
+	return x.deps.RulesPaths != nil && len(x.deps.RulesPaths()) > 0
+}
 
 // addReason adds the lines of a reason to an explanation.
 func (e *explanation) addReason(reason idleReason) {
@@ -205,4 +211,63 @@ func describeNodeRule(view *cluster.View, p *cluster.ProcessView) []string {
 	}
 	return []string{"the rule identifiers allows only " + strings.Join(names, ", ") +
 		"; supvisors check --rule " + p.Namespec.String() + " shows where it is set"}
+}
+
+// explainManagedApplication implements ops.why for the name of a managed application. Its state is that of the first
+// process that should run and is not RUNNING. Otherwise it is RUNNING if any process is.
+func (x *Explainer) explainManagedApplication(ctx context.Context, name string) explanation {
+	view, client := x.deps.Nodes.View().WithVerdicts(), caller.From(ctx)
+	e := explanation{name: name, causes: []history.Record{}}
+	var lines []string
+	var lacking, running string
+	for _, p := range listing.VisibleManaged(view, client, name) {
+		for _, c := range listing.CurrentCopies(view, p) {
+			lines = append(lines, describeCopy(p.Namespec, c.State.String(), c.Nick, listing.ExplainCopy(view, p, c)))
+			if c.State == process.Running {
+				running = c.State.String()
+			} else if p.Desired {
+				lacking = cmp.Or(lacking, c.State.String())
+			}
+		}
+	}
+	if client.MayAccessAll(name) {
+		e.causes = x.findCauses(ctx, name)
+	}
+	e.setState(cmp.Or(lacking, running, process.Stopped.String()), lines...)
+	return e
+}
+
+// describeCopy returns the line of ops.why for one process of an application. nick and reason may be empty.
+func describeCopy(name process.Namespec, state, nick, reason string) string {
+	line := fmt.Sprintf("%s is %s", name, state)
+	if nick != "" {
+		line += " on " + nick
+	}
+	if reason != "" {
+		line += ": " + reason
+	}
+	return line
+}
+
+// describeLease returns the lines of ops.why that say which node holds the lease of a process, or why no node
+// can acquire it.
+func describeLease(owners Owners, ns process.Namespec) []string {
+	if owners == nil || !owners.Ownership(ns).Leased {
+		return nil
+	}
+	if owners.Ownership(ns).Job.Stopped {
+		return []string{"a user has stopped the job in the whole cluster: " +
+			"supervisorctl start " + ns.String() + " resumes it"}
+	}
+	if reason := owners.NoMajority(); reason != "" {
+		return []string{"it is under QUORUM, and " + reason}
+	}
+	for _, o := range owners.List() {
+		if o.Name == ns.String() {
+			return []string{fmt.Sprintf(
+				"%s owns it with the fencing token %d; its lease ends in %.0f s unless it is renewed",
+				o.Node, o.Token, o.Until)}
+		}
+	}
+	return nil
 }

@@ -1,4 +1,4 @@
-package api
+package why
 
 import (
 	"cmp"
@@ -12,18 +12,18 @@ import (
 
 // explainStoppedSchedule returns a line for ops.why if the schedule of a job is stopped on any node. It leaves out
 // jobs under QUORUM, whose schedule belongs to the whole cluster.
-func (o *operations) explainStoppedSchedule(ns process.Namespec) []string {
-	if o.owners != nil && o.owners.Ownership(ns).Leased {
+func (x *Explainer) explainStoppedSchedule(ns process.Namespec) []string {
+	if x.deps.Owners != nil && x.deps.Owners.Ownership(ns).Leased {
 		return nil
 	}
-	p, err := o.sup.Process(ns)
+	p, err := x.deps.Supervisor.Process(ns)
 	isStoppedHere := err == nil && p.Spec.RunsOnSchedule() && !p.Info.Disabled && p.Info.NextRun.IsZero()
-	nodes := findPeersWithStoppedSchedule(o.nodes.View(), ns)
-	if isStoppedHere && len(o.nodes.View().Instances) <= 1 {
+	nodes := findPeersWithStoppedSchedule(x.deps.Nodes.View(), ns)
+	if isStoppedHere && len(x.deps.Nodes.View().Instances) <= 1 {
 		return []string{"its schedule is stopped: supervisorctl start " + ns.String() + " runs it and resumes the schedule"}
 	}
 	if isStoppedHere {
-		nodes = append(nodes, o.history.Node())
+		nodes = append(nodes, x.deps.History.Node())
 	}
 	if len(nodes) == 0 {
 		return nil

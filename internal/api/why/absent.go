@@ -1,4 +1,4 @@
-package api
+package why
 
 import (
 	"cmp"
@@ -96,12 +96,12 @@ func (c *absentCopy) explainStay(view *cluster.View, p *cluster.ProcessView) []s
 
 // findLoss returns the history record of the current outage of a node, or an empty list. The node that was the
 // Master at that time wrote the record, so findLoss also queries the peers.
-func (o *operations) findLoss(ctx context.Context, node *cluster.InstanceView, peers []topology.Target) []history.Record {
+func (x *Explainer) findLoss(ctx context.Context, node *cluster.InstanceView, peers []topology.Target) []history.Record {
 	if node.DownReason.Kind != cluster.WasLost {
 		return nil
 	}
-	records := o.findCauses(ctx, node.Nick)
-	for _, response := range o.nodes.CallNodes(ctx, peers, "ops.why", node.Nick, true) {
+	records := x.findCauses(ctx, node.Nick)
+	for _, response := range x.deps.Nodes.CallNodes(ctx, peers, "ops.why", node.Nick, true) {
 		var other Why
 		if response.Error == "" && rpc.Assign(&other, response.Value) == nil {
 			history.FillLegacyEvents(other.Causes)

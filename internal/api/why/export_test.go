@@ -1,0 +1,3 @@
+package why
+
+const MaxCauses = maxCauses
