@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/api/edit"
 	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -104,7 +105,7 @@ type ClusterDeps struct {
 	// Owners gives access to the leases of processes with the policy QUORUM.
 	Owners Owners
 	// Membership drains or removes this node.
-	Membership Membership
+	Membership drain.Membership
 	// AuthorizeOnPeer asks another node whether the caller may perform an Action there.
 	AuthorizeOnPeer func(ctx context.Context, identifier string, action any) error
 	// CheckRestarts returns an error if any node could not restart with its current files.

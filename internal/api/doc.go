@@ -21,6 +21,7 @@
 //
 //   - supvisors: the supvisors.* methods and the event interface.
 //   - why: ops.why.
+//   - drain: the drain and the removal of nodes.
 //
 // The packages faults, param, topology, listing and clusterjobs hold what the methods share.
 package api

@@ -12,7 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/api/topology"
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -143,12 +142,9 @@ type operations struct {
 	running        *config.Config
 	appliedIngress func() (options config.Ingress, obstacle string)
 	tokens         *auth.Tokens
-	membership     Membership
 	members        Members
 	owners         Owners
 	catchUp        func() string
-	// clusterOptions is the configuration of the cluster, or nil for a standalone daemon.
-	clusterOptions *cluster.Config
 	// table is the method table that contains these methods. It is used to call a method on the local node.
 	table *rpc.Table
 	meter stats.Meter
@@ -177,10 +173,8 @@ func newOperations(deps Deps) *operations {
 		running:         deps.Running,
 		marks:           deps.Marks,
 		tokens:          deps.Tokens,
-		membership:      deps.Membership,
 		members:         deps.Members,
 		owners:          deps.Owners,
-		clusterOptions:  deps.Options,
 		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
@@ -203,7 +197,7 @@ func newTopology(deps Deps) topology.Topology {
 	return topology.Standalone(deps.History)
 }
 
-// methods returns the ops.* methods that operations implements, except for those that drain nodes.
+// methods returns the ops.* methods for queries, tokens, logins and jobs.
 func (o *operations) methods() []rpc.Method {
 	return append(slices.Concat(o.crashMethods(), o.tokenMethods(), o.loginMethods(), o.jobMethods()),
 		o.historyMethod(), o.statusMethod(), o.servicesMethod(), o.logsMethod(), o.doctorMethod(), o.planMethod(),

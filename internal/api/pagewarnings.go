@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -38,4 +39,15 @@ func (w pageWarner) check(ctx context.Context, name process.Namespec, nick strin
 		}
 	}
 	return ""
+}
+
+// warnAboutMovedPages implements drain.Deps.WarnAboutPages.
+func (o *operations) warnAboutMovedPages(ctx context.Context, moved []ops.ProcessChange) (warnings []string) {
+	pages := o.newPageWarner(o.nodes.View())
+	for _, r := range moved {
+		if warning := pages.check(ctx, process.ParseNamespec(r.Name), r.Node); warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	return warnings
 }

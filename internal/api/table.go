@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/reference"
@@ -37,7 +38,7 @@ func listMethods(deps Deps, o *operations) []rpc.Method {
 		certificateMethods(deps.Certificates),
 	)
 	if deps.IsClustered {
-		methods = slices.Concat(methods, supvisorsMethods(deps), o.sequenceMethods(), o.drainMethods())
+		methods = slices.Concat(methods, supvisorsMethods(deps), o.sequenceMethods(), drainMethods(deps, o))
 	}
 	for i, m := range methods {
 		methods[i].Looks = m.Access != rpc.Read && ops.TraitsOf(m.Name).IsReadOnly
@@ -57,6 +58,21 @@ func supvisorsMethods(deps Deps) []rpc.Method {
 		Disabilities:  deps.Disabilities,
 		CheckRestarts: deps.CheckRestarts,
 		RulesProblems: deps.RulesProblems,
+	})
+}
+
+func drainMethods(deps Deps, o *operations) []rpc.Method {
+	return drain.Methods(drain.Deps{
+		Cluster:          deps.Cluster,
+		Options:          deps.Options,
+		Nodes:            o.nodes,
+		Membership:       deps.Membership,
+		Voters:           deps.Owners,
+		AppData:          deps.AppData,
+		Rollouts:         deps.Rollouts,
+		AuthorityHolders: func() []string { return o.nodeDirectory().Holders },
+		WarnAboutPages:   o.warnAboutMovedPages,
+		AdviseOnConflict: o.adviseOnConflict,
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/api/edit"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
@@ -76,7 +77,7 @@ func AddCluster(deps *api.Deps, c api.Cluster, options cluster.Config) {
 		Cluster:         c,
 		Options:         &options,
 		Owners:          noLeases{},
-		Membership:      struct{ api.Membership }{},
+		Membership:      struct{ drain.Membership }{},
 		AuthorizeOnPeer: func(context.Context, string, any) error { return nil },
 		CheckRestarts:   func(context.Context) error { return nil },
 		Statistics:      stats.New(stats.Config{Host: true, Period: 5 * time.Second}),

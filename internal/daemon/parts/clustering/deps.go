@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -97,7 +98,7 @@ func NewNode(plan *PlanPart, deps NodeDeps) *NodePart {
 }
 
 // Place returns the implementation of the RPC methods that drain the node or remove it from the cluster.
-func (p *NodePart) Place() api.Membership { return drainer{resources: p.deps} }
+func (p *NodePart) Place() drain.Membership { return drainer{resources: p.deps} }
 
 // CheckRestarts returns an error if any running node could not start again with its current files.
 func (p *NodePart) CheckRestarts(ctx context.Context) error { return p.checkRestarts(ctx) }

@@ -21,7 +21,7 @@ import (
 // exist until that first happens.
 const availabilityFile = "place.json"
 
-// drainer implements api.Membership: it drains and undrains the node, and removes it from the cluster.
+// drainer implements drain.Membership: it drains and undrains the node, and removes it from the cluster.
 type drainer struct{ *resources }
 
 // availabilityRecord is the content of availabilityFile.
@@ -46,7 +46,7 @@ func (p drainer) load() (r availabilityRecord) {
 	return r
 }
 
-// Drain implements api.Membership.
+// Drain implements drain.Membership.
 func (p drainer) Drain(ctx context.Context, isForced bool) (processes []string, attempt int, err error) {
 	v := p.Cluster.View()
 	if !v.Self.Availability.IsMember() {
@@ -83,7 +83,7 @@ func (p drainer) Drain(ctx context.Context, isForced bool) (processes []string, 
 	return r.Processes, drain.Attempt, nil
 }
 
-// Undrain implements api.Membership.
+// Undrain implements drain.Membership.
 func (p drainer) Undrain(ctx context.Context) error {
 	r := p.load()
 	if err := p.rejoin(ctx); err != nil {
@@ -150,7 +150,7 @@ func mayBeStoppedByStrategy(app *cluster.ApplicationView) bool {
 	})
 }
 
-// Leave implements api.Membership. If another part has called Hooks.OverrideLeave, Leave delegates the removal to it.
+// Leave implements drain.Membership. If another part has called Hooks.OverrideLeave, Leave delegates the removal to it.
 func (p drainer) Leave(ctx context.Context) error {
 	leave := p.LeaveOverride()
 	if leave == nil {
@@ -167,7 +167,7 @@ func (p drainer) Leave(ctx context.Context) error {
 	return nil
 }
 
-// Watch implements api.Membership.
+// Watch implements drain.Membership.
 func (p drainer) Watch() (<-chan *cluster.View, func()) {
 	w := p.Cluster.Watch(1)
 	return w.C, w.Close

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
-// HandOverAuthority implements api.Membership.
+// HandOverAuthority implements drain.Membership.
 func (p drainer) HandOverAuthority(ctx context.Context, identifier string) error {
 	if p.Identity == nil {
 		return nil
@@ -19,7 +19,7 @@ func (p drainer) HandOverAuthority(ctx context.Context, identifier string) error
 	return p.Identity.HandOverAuthority(ctx, identifier)
 }
 
-// ReleaseAuthority implements api.Membership. After a failure, the enroll.Manager tries again.
+// ReleaseAuthority implements drain.Membership. After a failure, the enroll.Manager tries again.
 func (p drainer) ReleaseAuthority(ctx context.Context) {
 	if p.Identity == nil {
 		return
@@ -29,7 +29,7 @@ func (p drainer) ReleaseAuthority(ctx context.Context) {
 	}
 }
 
-// RemovalWarnings implements api.Membership.
+// RemovalWarnings implements drain.Membership.
 func (p drainer) RemovalWarnings(nick string, wasHolder bool) []string {
 	secrets := nick + " keeps the secrets of the cluster and its apps on its disk: erase its state folder, or change them"
 	if p.Identity == nil {

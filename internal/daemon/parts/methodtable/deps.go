@@ -6,6 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
@@ -60,7 +61,7 @@ type Deps struct {
 // ClusterParts holds the dependencies on the parts that only a node of a cluster has.
 type ClusterParts struct {
 	Owners        api.Owners
-	Membership    api.Membership
+	Membership    drain.Membership
 	CheckRestarts func(context.Context) error
 }
 

@@ -1,4 +1,4 @@
-package api
+package drain
 
 import (
 	"context"
@@ -21,10 +21,10 @@ const attemptTimeout = 10 * time.Second
 
 // awaitAttempt waits until the local view shows a drain attempt. The node's response can arrive before its reports, so
 // the caller could otherwise mistake an earlier failure for the result of this attempt.
-func (o *operations) awaitAttempt(ctx context.Context, t topology.Target, begun begunDrain) {
+func (d *drainer) awaitAttempt(ctx context.Context, t topology.Target, begun begunDrain) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	views, end := o.membership.Watch()
+	views, end := d.deps.Membership.Watch()
 	defer end()
 	for {
 		select {

@@ -1,4 +1,4 @@
-package api
+package drain
 
 import (
 	"context"
@@ -21,29 +21,6 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Membership drains the local node or removes it from its cluster. The changes persist across restarts of the
-// daemon.
-type Membership interface {
-	// Drain makes the cluster move its managed processes off this node until Undrain is called. It returns the
-	// processes that were running when the drain began, and the value of cluster.Drain.Attempt. If isForced is true,
-	// a replica moves even if its successor fails.
-	Drain(ctx context.Context, isForced bool) (processes []string, attempt int, err error)
-	// Undrain lets the cluster start processes on this node again. If the node has left the cluster, it
-	// rejoins.
-	Undrain(ctx context.Context) error
-	// Leave removes this node from its cluster permanently.
-	Leave(ctx context.Context) error
-	// HandOverAuthority ensures that the key of the cluster's authority outlasts the removal of a running node.
-	HandOverAuthority(ctx context.Context, identifier string) error
-	// ReleaseAuthority deletes that key from this node after Leave, provided that a member has it.
-	ReleaseAuthority(ctx context.Context)
-	// RemovalWarnings says what a removed node keeps, and what to do next. wasHolder is true if it had that key.
-	RemovalWarnings(nick string, wasHolder bool) []string
-	// Watch returns a channel that delivers the cluster view after changes. Calling end cancels the
-	// subscription.
-	Watch() (views <-chan *cluster.View, end func())
-}
-
 // These are the values of NodeChange.State.
 const (
 	nodeDraining = "DRAINING"
@@ -52,7 +29,14 @@ const (
 	nodeRemoved  = "REMOVED"
 )
 
-func (o *operations) drainMethods() []rpc.Method {
+// drainer implements the methods of this package.
+type drainer struct {
+	deps Deps
+}
+
+// Methods returns the RPC methods ops.drain, ops.undrain and ops.remove_node.
+func Methods(deps Deps) []rpc.Method {
+	d := &drainer{deps: deps}
 	nodes := rpc.Param{Name: "nodes", Kind: rpc.String, Doc: "nicks or patterns of nodes, separated by commas"}
 	force := param.ForceSpare
 	force.Optional = true
@@ -73,10 +57,10 @@ func (o *operations) drainMethods() []rpc.Method {
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				// When the Master drains this node, it calls this method here without waiting. This node must handle
 				// that call itself, and must not delegate it back to the Master.
-				if a.Bool(1) && o.nodes.HasHiddenNodes(ctx) || o.nodes.SelectsHiddenNode(a.String(0)) {
-					return topology.Delegate[[]ops.NodeChange](ctx, o.nodes, "ops.drain", a...)
+				if a.Bool(1) && d.deps.Nodes.HasHiddenNodes(ctx) || d.deps.Nodes.SelectsHiddenNode(a.String(0)) {
+					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.drain", a...)
 				}
-				return o.drain(ctx, a.String(0), a.Bool(1), a.Bool(2))
+				return d.drain(ctx, a.String(0), a.Bool(1), a.Bool(2))
 			},
 		},
 		{
@@ -86,10 +70,10 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				if o.nodes.SelectsHiddenNode(a.String(0)) {
-					return topology.Delegate[[]ops.NodeChange](ctx, o.nodes, "ops.undrain", a...)
+				if d.deps.Nodes.SelectsHiddenNode(a.String(0)) {
+					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.undrain", a...)
 				}
-				return o.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return o.undrain(ctx, t) })
+				return d.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return d.undrain(ctx, t) })
 			},
 		},
 		{
@@ -100,18 +84,18 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				if o.nodes.SelectsHiddenNode(a.String(0)) {
-					return topology.Delegate[[]ops.NodeChange](ctx, o.nodes, "ops.remove_node", a...)
+				if d.deps.Nodes.SelectsHiddenNode(a.String(0)) {
+					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.remove_node", a...)
 				}
-				return o.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return o.removeNode(ctx, t) })
+				return d.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return d.removeNode(ctx, t) })
 			},
 		},
 	}
 }
 
 // eachNode calls do for each selected node in turn and collects the outcomes.
-func (o *operations) eachNode(selection string, do func(topology.Target) ops.NodeChange) (any, error) {
-	nodes, err := o.nodes.SelectNodes(selection)
+func (d *drainer) eachNode(selection string, do func(topology.Target) ops.NodeChange) (any, error) {
+	nodes, err := d.deps.Nodes.SelectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
@@ -124,15 +108,15 @@ func (o *operations) eachNode(selection string, do func(topology.Target) ops.Nod
 
 // drain marks all selected nodes as draining before it waits for any of them, so that no process moves to a
 // node that is about to be drained.
-func (o *operations) drain(ctx context.Context, selection string, wait, isForced bool) (any, error) {
-	nodes, err := o.nodes.SelectNodes(selection)
+func (d *drainer) drain(ctx context.Context, selection string, wait, isForced bool) (any, error) {
+	nodes, err := d.deps.Nodes.SelectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
 	changes := make([]ops.NodeChange, len(nodes))
 	begun := make([]begunDrain, len(nodes))
 	for i, t := range nodes {
-		begun[i], err = o.beginDrain(ctx, t, isForced)
+		begun[i], err = d.beginDrain(ctx, t, isForced)
 		if err != nil {
 			changes[i] = failedChange(t, err)
 		}
@@ -142,26 +126,26 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 			continue
 		}
 		if wait {
-			changes[i] = o.awaitDrain(ctx, t, begun[i])
+			changes[i] = d.awaitDrain(ctx, t, begun[i])
 		} else {
-			changes[i] = o.predictDrain(ctx, t, begun[i])
+			changes[i] = d.predictDrain(ctx, t, begun[i])
 		}
 		changes[i].Warnings = append(changes[i].Warnings, begun[i].warnings...)
 	}
-	if !o.isStepOfPeer(ctx, selection, wait) {
-		o.warnOfReboot(changes)
+	if !d.isStepOfPeer(ctx, selection, wait) {
+		d.warnOfReboot(changes)
 	}
 	return changes, ctx.Err()
 }
 
 // isStepOfPeer reports whether a call of ops.drain comes from beginDrain on another node. Only the calling node knows
 // which other nodes the user is draining, and whether the user is removing them.
-func (o *operations) isStepOfPeer(ctx context.Context, selection string, wait bool) bool {
-	return gossip.PeerOf(ctx) != "" && !wait && selection == pattern.Quote(o.cluster.View().Self.Identifier)
+func (d *drainer) isStepOfPeer(ctx context.Context, selection string, wait bool) bool {
+	return gossip.PeerOf(ctx) != "" && !wait && selection == pattern.Quote(d.deps.Cluster.View().Self.Identifier)
 }
 
 // warnOfReboot adds a warning to the last drained node if a reboot of the drained nodes would end the majority.
-func (o *operations) warnOfReboot(changes []ops.NodeChange) {
+func (d *drainer) warnOfReboot(changes []ops.NodeChange) {
 	var nicks []string
 	var last *ops.NodeChange
 	for i, change := range changes {
@@ -170,10 +154,10 @@ func (o *operations) warnOfReboot(changes []ops.NodeChange) {
 			last = &changes[i]
 		}
 	}
-	if last == nil || o.owners == nil {
+	if last == nil {
 		return
 	}
-	if warning := o.owners.RebootWarning(nicks); warning != "" {
+	if warning := d.deps.Voters.RebootWarning(nicks); warning != "" {
 		last.Warnings = append(last.Warnings, warning)
 	}
 }
@@ -187,14 +171,14 @@ func failedChange(t topology.Target, err error) ops.NodeChange {
 }
 
 // beginDrain starts to drain a node. If the node is already marked as drained, the failed moves are retried.
-func (o *operations) beginDrain(ctx context.Context, t topology.Target, isForced bool) (begun begunDrain, err error) {
-	if n := o.cluster.View().Instance(t.Identifier); n != nil {
+func (d *drainer) beginDrain(ctx context.Context, t topology.Target, isForced bool) (begun begunDrain, err error) {
+	if n := d.deps.Cluster.View().Instance(t.Identifier); n != nil {
 		begun.previous = n.Drain
 	}
-	if t.Identifier == o.cluster.View().Self.Identifier {
-		begun.warnings, err = o.checkDrainKeepsData(ctx, isForced)
+	if t.Identifier == d.deps.Cluster.View().Self.Identifier {
+		begun.warnings, err = d.checkDrainKeepsData(ctx, isForced)
 		if err == nil {
-			begun.names, begun.attempt, err = o.membership.Drain(ctx, isForced)
+			begun.names, begun.attempt, err = d.deps.Membership.Drain(ctx, isForced)
 		}
 		return begun, err
 	}
@@ -202,7 +186,7 @@ func (o *operations) beginDrain(ctx context.Context, t topology.Target, isForced
 	if isForced { // Earlier releases lack the parameter.
 		args = append(args, true)
 	}
-	change, err := o.changeRemoteNode(ctx, t, "ops.drain", args...)
+	change, err := d.changeRemoteNode(ctx, t, "ops.drain", args...)
 	for _, p := range change.Processes {
 		begun.names = append(begun.names, p.Name)
 	}
@@ -215,16 +199,16 @@ const forcedSurveyTimeout = 3 * time.Second
 
 // checkDrainKeepsData returns an error if a drain of this node would move an app away from a guarded file. For other
 // written files, and in a forced drain, it returns warnings.
-func (o *operations) checkDrainKeepsData(ctx context.Context, isForced bool) (warnings []string, err error) {
+func (d *drainer) checkDrainKeepsData(ctx context.Context, isForced bool) (warnings []string, err error) {
 	if isForced {
 		var cancel context.CancelFunc
 		ctx, cancel = transit.WithTimeout(ctx, forcedSurveyTimeout)
 		defer cancel()
 	}
-	v := o.cluster.View()
+	v := d.deps.Cluster.View()
 	var reasons []string
 	for _, app := range listDepartingApps(v) {
-		left, err := o.appData.CheckDeparture(ctx, app, v.Self.Nick, isForced)
+		left, err := d.deps.AppData.CheckDeparture(ctx, app, v.Self.Nick, isForced)
 		warnings = append(warnings, left...)
 		if err != nil {
 			reasons = append(reasons, err.Error())
@@ -256,12 +240,12 @@ func listDepartingApps(v *cluster.View) []string {
 type unansweredError struct{ error }
 
 // changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.
-func (o *operations) changeRemoteNode(ctx context.Context, t topology.Target, method string, args ...any) (ops.NodeChange, error) {
-	if n := o.cluster.View().Instance(t.Identifier); n == nil || n.State != cluster.InstanceRunning {
+func (d *drainer) changeRemoteNode(ctx context.Context, t topology.Target, method string, args ...any) (ops.NodeChange, error) {
+	if n := d.deps.Cluster.View().Instance(t.Identifier); n == nil || n.State != cluster.InstanceRunning {
 		return ops.NodeChange{}, unansweredError{errors.New("it does not respond: start supervisord there, " +
 			"or call this command on the node itself if it has left the cluster")}
 	}
-	value, err := o.cluster.Call(ctx, t.Identifier, method, append([]any{pattern.Quote(t.Identifier)}, args...)...)
+	value, err := d.deps.Cluster.Call(ctx, t.Identifier, method, append([]any{pattern.Quote(t.Identifier)}, args...)...)
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
 		err = errors.New("its release of supvisors does not support this command; upgrade it first")
 	} else if err != nil && !ok {
@@ -283,11 +267,11 @@ func (o *operations) changeRemoteNode(ctx context.Context, t topology.Target, me
 }
 
 // predictDrain returns where the processes of the node are expected to run, without waiting for their moves.
-func (o *operations) predictDrain(ctx context.Context, t topology.Target, begun begunDrain) ops.NodeChange {
+func (d *drainer) predictDrain(ctx context.Context, t topology.Target, begun begunDrain) ops.NodeChange {
 	if begun.previous != nil && len(begun.previous.FailedSpares) > 0 {
-		o.awaitAttempt(ctx, t, begun)
+		d.awaitAttempt(ctx, t, begun)
 	}
-	processes := append(o.locateMoved(ctx, t, begun.names), o.locateReplicas(ctx, t, begun.names, false)...)
+	processes := append(d.locateMoved(ctx, t, begun.names), d.locateReplicas(ctx, t, begun.names, false)...)
 	return ops.NodeChange{Node: t.Name, State: nodeDraining, Processes: processes, Attempt: begun.attempt}
 }
 
@@ -295,30 +279,25 @@ func (o *operations) predictDrain(ctx context.Context, t topology.Target, begun 
 const notMovedReason = "the Master has not moved it yet"
 
 // awaitDrain waits until all processes that can move have left the node, and returns the outcome.
-func (o *operations) awaitDrain(ctx context.Context, t topology.Target, begun begunDrain) ops.NodeChange {
-	o.awaitAttempt(ctx, t, begun)
-	views, end := o.membership.Watch()
+func (d *drainer) awaitDrain(ctx context.Context, t topology.Target, begun begunDrain) ops.NodeChange {
+	d.awaitAttempt(ctx, t, begun)
+	views, end := d.deps.Membership.Watch()
 	defer end()
 	change := ops.NodeChange{Node: t.Name, State: nodeDrained}
 	if err := node.WaitDrain(ctx, views, t.Identifier); err != nil {
 		change.State, change.Error = nodeDraining, err.Error()
 	}
-	change.Processes = o.locateMoved(ctx, t, begun.names)
+	change.Processes = d.locateMoved(ctx, t, begun.names)
 	for i, p := range change.Processes {
-		if now := o.cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" &&
+		if now := d.deps.Cluster.View().Process(process.ParseNamespec(p.Name)); now != nil && p.Reason == "" &&
 			slices.Contains(now.Running, t.Identifier) {
 			change.Processes[i].Node = t.Name
 			change.Processes[i].Reason = notMovedReason
 		}
 	}
-	replicas := o.locateReplicas(ctx, t, begun.names, true)
+	replicas := d.locateReplicas(ctx, t, begun.names, true)
 	change.Processes = append(change.Processes, replicas...)
-	pages := o.newPageWarner(o.cluster.View())
-	for _, r := range replicas {
-		if warning := pages.check(ctx, process.ParseNamespec(r.Name), r.Node); warning != "" {
-			change.Warnings = append(change.Warnings, warning)
-		}
-	}
+	change.Warnings = append(change.Warnings, d.deps.WarnAboutPages(ctx, replicas)...)
 	if change.State == nodeDrained && slices.ContainsFunc(change.Processes,
 		func(p ops.ProcessChange) bool { return p.Node == t.Name }) {
 		change.State = nodeDraining
@@ -328,8 +307,8 @@ func (o *operations) awaitDrain(ctx context.Context, t topology.Target, begun be
 
 // locateMoved reports where each named process of the drained node t is running or is expected to run. It omits
 // replicas.
-func (o *operations) locateMoved(ctx context.Context, t topology.Target, names []string) []ops.ProcessChange {
-	view, list := o.cluster.View(), []ops.ProcessChange{}
+func (d *drainer) locateMoved(ctx context.Context, t topology.Target, names []string) []ops.ProcessChange {
+	view, list := d.deps.Cluster.View(), []ops.ProcessChange{}
 	nick := func(identifier string) string {
 		if n := view.Instance(identifier); n != nil {
 			return n.Nick
@@ -351,7 +330,7 @@ func (o *operations) locateMoved(ctx context.Context, t topology.Target, names [
 		case p.IsManualTask:
 			continue // Its run has ended, so nothing has to move.
 		case len(p.Running) > 0:
-			change.Node, change.Reason = o.predictMove(ctx, view, t, p)
+			change.Node, change.Reason = d.predictMove(ctx, view, t, p)
 			if change.Node == "" {
 				change.Node = t.Name
 			} else {
@@ -372,7 +351,7 @@ func (o *operations) locateMoved(ctx context.Context, t topology.Target, names [
 
 // predictMove returns the node to which the rules would move a process. If the process cannot move, it returns
 // the reason instead.
-func (o *operations) predictMove(
+func (d *drainer) predictMove(
 	ctx context.Context, view *cluster.View, t topology.Target, p *cluster.ProcessView,
 ) (to, reason string) {
 	name := p.Namespec.String()
@@ -380,7 +359,7 @@ func (o *operations) predictMove(
 	if n := view.Instance(t.Identifier); n != nil && slices.Contains(n.Locks, app.Name) {
 		return "", "its application holds an update lock"
 	}
-	value, err := o.cluster.Ask(ctx, cluster.WhatIf{
+	value, err := d.deps.Cluster.Ask(ctx, cluster.WhatIf{
 		Processes: []string{name},
 		Strategy:  app.Rules.StartingStrategy,
 		Down:      []string{t.Identifier},
@@ -405,12 +384,12 @@ func (o *operations) predictMove(
 	return "", strings.TrimSuffix("no other node can take it; "+strings.Join(rejections, "; "), "; ")
 }
 
-func (o *operations) undrain(ctx context.Context, t topology.Target) ops.NodeChange {
+func (d *drainer) undrain(ctx context.Context, t topology.Target) ops.NodeChange {
 	var err error
-	if t.Identifier == o.cluster.View().Self.Identifier {
-		err = o.membership.Undrain(ctx)
+	if t.Identifier == d.deps.Cluster.View().Self.Identifier {
+		err = d.deps.Membership.Undrain(ctx)
 	} else {
-		_, err = o.changeRemoteNode(ctx, t, "ops.undrain")
+		_, err = d.changeRemoteNode(ctx, t, "ops.undrain")
 	}
 	if err != nil {
 		return failedChange(t, err)

@@ -1,4 +1,4 @@
-package api
+package drain
 
 import (
 	"context"
@@ -31,23 +31,23 @@ func warnOfLogins(nick string) string {
 
 // removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
 // down is deleted from the member lists of the other nodes.
-func (o *operations) removeNode(ctx context.Context, t topology.Target) ops.NodeChange {
-	view := o.cluster.View()
+func (d *drainer) removeNode(ctx context.Context, t topology.Target) ops.NodeChange {
+	view := d.deps.Cluster.View()
 	n := view.Instance(t.Identifier)
 	if n == nil {
 		return ops.NodeChange{Node: t.Name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
 	}
-	wasHolder := slices.Contains(o.nodeDirectory().Holders, n.Nick)
+	wasHolder := slices.Contains(d.deps.AuthorityHolders(), n.Nick)
 	if n != view.Self && n.State != cluster.InstanceRunning {
-		return o.removeAbsentNode(ctx, t, n.Nick)
+		return d.removeAbsentNode(ctx, t, n.Nick)
 	}
-	if err := o.membership.HandOverAuthority(ctx, t.Identifier); err != nil {
+	if err := d.deps.Membership.HandOverAuthority(ctx, t.Identifier); err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
-	begun, err := o.beginDrain(ctx, t, false)
+	begun, err := d.beginDrain(ctx, t, false)
 	if _, isUnanswered := errors.AsType[unansweredError](err); isUnanswered {
-		if o.awaitLoss(ctx, t) {
-			return o.removeAbsentNode(ctx, t, n.Nick)
+		if d.awaitLoss(ctx, t) {
+			return d.removeAbsentNode(ctx, t, n.Nick)
 		}
 		err = fmt.Errorf("%w; it does not count as lost, so it is not removed: "+
 			"check it with supervisorctl nodes, and repeat the command", err)
@@ -55,7 +55,7 @@ func (o *operations) removeNode(ctx context.Context, t topology.Target) ops.Node
 	if err != nil {
 		return failedChange(t, err)
 	}
-	change := o.awaitDrain(ctx, t, begun)
+	change := d.awaitDrain(ctx, t, begun)
 	change.Warnings = append(change.Warnings, begun.warnings...)
 	if change.Error == "" && change.State != nodeDrained {
 		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere"
@@ -64,16 +64,16 @@ func (o *operations) removeNode(ctx context.Context, t topology.Target) ops.Node
 		return change
 	}
 	if n == view.Self {
-		if err := o.rollouts.HandOverVersions(ctx); err != nil {
+		if err := d.deps.Rollouts.HandOverVersions(ctx); err != nil {
 			change.Error = err.Error()
 			return change
 		}
 	}
 	var remote ops.NodeChange
 	if n == view.Self {
-		err = o.leaveCluster(ctx, n.Nick)
+		err = d.leaveCluster(ctx, n.Nick)
 	} else {
-		remote, err = o.changeRemoteNode(ctx, t, "ops.remove_node")
+		remote, err = d.changeRemoteNode(ctx, t, "ops.remove_node")
 		change.Warnings = append(change.Warnings, remote.Warnings...)
 	}
 	if err != nil {
@@ -82,39 +82,39 @@ func (o *operations) removeNode(ctx context.Context, t topology.Target) ops.Node
 	}
 	change.State = nodeRemoved
 	if len(remote.Warnings) == 0 {
-		change.Warnings = append(change.Warnings, o.membership.RemovalWarnings(n.Nick, wasHolder)...)
+		change.Warnings = append(change.Warnings, d.deps.Membership.RemovalWarnings(n.Nick, wasHolder)...)
 	}
 	if warning := warnOfLogins(n.Nick); !slices.Contains(remote.Warnings, warning) {
 		change.Warnings = append(change.Warnings, warning)
 	}
-	isOnlyEntry := n == view.Self && len(o.clusterOptions.Instances) <= 1
-	if o.isInSupvisorsList(t) && !isOnlyEntry {
+	isOnlyEntry := n == view.Self && len(d.deps.Options.Instances) <= 1
+	if d.isInSupvisorsList(t) && !isOnlyEntry {
 		change.Note = removeFromListHint
 	}
 	return change
 }
 
 // removeAbsentNode deletes a node that is down from the member lists.
-func (o *operations) removeAbsentNode(ctx context.Context, t topology.Target, nick string) ops.NodeChange {
-	if o.isInSupvisorsList(t) {
+func (d *drainer) removeAbsentNode(ctx context.Context, t topology.Target, nick string) ops.NodeChange {
+	if d.isInSupvisorsList(t) {
 		return failedChange(t, errors.New(removeFromListHint))
 	}
-	view := o.cluster.View()
-	wasHolder := slices.Contains(o.nodeDirectory().Holders, nick)
-	if _, err := o.cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.Identifier}); err != nil {
+	view := d.deps.Cluster.View()
+	wasHolder := slices.Contains(d.deps.AuthorityHolders(), nick)
+	if _, err := d.deps.Cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.Identifier}); err != nil {
 		return failedChange(t, err)
 	}
-	if err := o.retireVoter(ctx, nick); err != nil {
+	if err := d.deps.Voters.RetireVoter(ctx, nick); err != nil {
 		return failedChange(t, err)
 	}
-	warnings := append(o.membership.RemovalWarnings(nick, wasHolder), describeWaitingApps(view, nick)...)
+	warnings := append(d.deps.Membership.RemovalWarnings(nick, wasHolder), describeWaitingApps(view, nick)...)
 	warnings = append(warnings, warnOfLogins(nick))
 	return ops.NodeChange{Node: t.Name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
 }
 
-func (o *operations) isInSupvisorsList(t topology.Target) bool {
+func (d *drainer) isInSupvisorsList(t topology.Target) bool {
 	isTarget := func(id cluster.Identity) bool { return id.Identifier == t.Identifier }
-	return slices.ContainsFunc(o.clusterOptions.Instances, isTarget)
+	return slices.ContainsFunc(d.deps.Options.Instances, isTarget)
 }
 
 // lossTimeout is longer than the cluster takes by default to count a silent node as lost.
@@ -122,10 +122,10 @@ const lossTimeout = 15 * time.Second
 
 // awaitLoss reports whether the cluster counts a node as lost within lossTimeout. A node behind a cut link
 // is not lost, and neither is a node that restarts.
-func (o *operations) awaitLoss(ctx context.Context, t topology.Target) bool {
+func (d *drainer) awaitLoss(ctx context.Context, t topology.Target) bool {
 	ctx, cancel := context.WithTimeout(ctx, lossTimeout)
 	defer cancel()
-	views, end := o.membership.Watch()
+	views, end := d.deps.Membership.Watch()
 	defer end()
 	for ctx.Err() == nil {
 		select {
@@ -140,22 +140,15 @@ func (o *operations) awaitLoss(ctx context.Context, t topology.Target) bool {
 }
 
 // leaveCluster takes this node, which is drained, out of its cluster.
-func (o *operations) leaveCluster(ctx context.Context, nick string) error {
-	if err := o.retireVoter(ctx, nick); err != nil {
+func (d *drainer) leaveCluster(ctx context.Context, nick string) error {
+	if err := d.deps.Voters.RetireVoter(ctx, nick); err != nil {
 		return err
 	}
-	if err := o.membership.Leave(ctx); err != nil {
+	if err := d.deps.Membership.Leave(ctx); err != nil {
 		return err
 	}
-	o.membership.ReleaseAuthority(ctx)
+	d.deps.Membership.ReleaseAuthority(ctx)
 	return nil
-}
-
-func (o *operations) retireVoter(ctx context.Context, nick string) error {
-	if o.owners == nil {
-		return nil
-	}
-	return o.owners.RetireVoter(ctx, nick)
 }
 
 // removeFromListHint explains how to remove a node that the option supvisors_list still names.

@@ -1,4 +1,4 @@
-package api
+package drain
 
 import (
 	"context"
@@ -9,9 +9,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/node/certs"
-	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -55,10 +52,15 @@ func TestRemovalOfNodeThatHasJustDied(t *testing.T) {
 	} {
 		world.respond = func() (any, error) { return nil, c.response }
 		w := &removalWorld{scriptedCluster: world, down: c.down}
-		deps := Deps{IsClustered: true, History: &history.Log{}, ClusterDeps: ClusterDeps{Options: &cluster.Config{}}}
-		deps.Cluster, deps.Membership, deps.Members, deps.Running = w, w, uncertifiedMembers{}, &config.Config{}
+		d := &drainer{deps: Deps{
+			Cluster:          w,
+			Options:          &cluster.Config{},
+			Membership:       w,
+			Voters:           noVoters{},
+			AuthorityHolders: func() []string { return nil },
+		}}
 		synctest.Test(t, func(t *testing.T) {
-			got := newOperations(deps).removeNode(t.Context(), topology.Target{Identifier: "h2:1", Name: "n2"})
+			got := d.removeNode(t.Context(), topology.Target{Identifier: "h2:1", Name: "n2"})
 			wantRemoved := c.wantError == ""
 			isRemoved := got.State == nodeRemoved
 			if isRemoved != wantRemoved || w.isForgotten != wantRemoved || !strings.Contains(got.Error, c.wantError) {
@@ -68,8 +70,7 @@ func TestRemovalOfNodeThatHasJustDied(t *testing.T) {
 	}
 }
 
-// uncertifiedMembers stands for a cluster without an authority.
-type uncertifiedMembers struct{ Members }
+// noVoters stands for a cluster in which no process needs a lease.
+type noVoters struct{ Voters }
 
-func (uncertifiedMembers) Certificates() (string, certs.Shared) { return "", certs.Shared{} }
-func (uncertifiedMembers) SoleAuthority() string                { return "" }
+func (noVoters) RetireVoter(context.Context, string) error { return nil }

@@ -1,4 +1,4 @@
-package api
+package drain
 
 import (
 	"cmp"
@@ -17,20 +17,20 @@ const unfinishedRunReason = "its run has not ended"
 
 // locateReplicas reports where the replicas among the named processes of the drained node t run or will run. If
 // hasWaited is true, the moves should be over, and the result also has all other replicas that are still on the node.
-func (o *operations) locateReplicas(
+func (d *drainer) locateReplicas(
 	ctx context.Context, t topology.Target, names []string, hasWaited bool,
 ) (list []ops.ProcessChange) {
-	if len(o.cluster.View().Programs) == 0 {
+	if len(d.deps.Cluster.View().Programs) == 0 {
 		return nil
 	}
 	// Without a prediction, the replicas that are still on the node are reported as staying.
-	value, _ := o.cluster.Ask(ctx, cluster.WhatIfDrained{Node: t.Identifier, On: true, ListsStaying: true})
+	value, _ := d.deps.Cluster.Ask(ctx, cluster.WhatIfDrained{Node: t.Identifier, On: true, ListsStaying: true})
 	moves, _ := value.([]cluster.Move)
 	predicted := map[process.Namespec]cluster.Move{}
 	for _, m := range moves {
 		predicted[m.Namespec] = m
 	}
-	view := o.cluster.View()
+	view := d.deps.Cluster.View()
 	held := node.MovableReplicas(view, t.Identifier)
 	for _, p := range view.Programs {
 		for _, r := range p.Replicas {
@@ -66,7 +66,7 @@ func (o *operations) locateReplicas(
 				change.Reason = cmp.Or(move.Reason, r.Reason, notMovedReason)
 			case r.Progress == cluster.ReplicaStuck && r.Info != nil && p.Running == 0 && p.Options.AllowsSpare() &&
 				p.Options.MaxPerNode != 1: // The replica may have failed beside its spare.
-				change.Reason = r.Reason + o.adviseOnConflict(ctx, r, r.Info)
+				change.Reason = r.Reason + d.deps.AdviseOnConflict(ctx, r, r.Info)
 			default:
 				change.Reason = r.Reason
 			}

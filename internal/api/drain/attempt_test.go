@@ -1,4 +1,4 @@
-package api
+package drain
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -51,14 +50,13 @@ func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			w := newLaggingWorld(world, c.drains)
-			deps := Deps{IsClustered: true, History: &history.Log{}, ClusterDeps: ClusterDeps{Options: &cluster.Config{}}}
-			deps.Cluster, deps.Membership = w, w
-			o, n2, start := newOperations(deps), topology.Target{Identifier: "h2:1", Name: "n2"}, time.Now()
-			begun, err := o.beginDrain(t.Context(), n2, false)
+			d := &drainer{deps: Deps{Cluster: w, Membership: w}}
+			n2, start := topology.Target{Identifier: "h2:1", Name: "n2"}, time.Now()
+			begun, err := d.beginDrain(t.Context(), n2, false)
 			if err != nil {
 				t.Fatal(err)
 			}
-			o.awaitAttempt(t.Context(), n2, begun)
+			d.awaitAttempt(t.Context(), n2, begun)
 			if waited := time.Since(start); len(w.views) > 0 || waited > 0 {
 				t.Errorf("%s: waited %v and left %d views unread, want 0s and 0 views", name, waited, len(w.views))
 			}
