@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
@@ -32,7 +33,7 @@ type site struct {
 func newSite(t *testing.T, change func(*rest.Config)) *site {
 	t.Helper()
 	s := &site{t: t, value: true}
-	table, err := api.Remote(func(_ context.Context, method string, args rpc.Args) (any, error) {
+	table, err := api.Remote(methods.Declarations(), func(_ context.Context, method string, args rpc.Args) (any, error) {
 		text, err := rpc.AppendJSON(nil, []any(args))
 		if err != nil {
 			return nil, err
@@ -72,7 +73,8 @@ func TestServerEnds(t *testing.T) {
 		{context.Canceled, errors.New("it ends"), 0},
 		{context.Canceled, rpc.ErrTryAgain, 503},
 	} {
-		table, err := api.Remote(func(context.Context, string, rpc.Args) (any, error) { return true, c.err })
+		table, err := api.Remote(methods.Declarations(),
+			func(context.Context, string, rpc.Args) (any, error) { return true, c.err })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -448,7 +450,7 @@ func TestValues(t *testing.T) {
 // call in progress.
 func TestSlowClients(t *testing.T) {
 	waiting, left := make(chan struct{}), make(chan error, 1)
-	table, err := api.Remote(func(ctx context.Context, _ string, _ rpc.Args) (any, error) {
+	table, err := api.Remote(methods.Declarations(), func(ctx context.Context, _ string, _ rpc.Args) (any, error) {
 		close(waiting)
 		<-ctx.Done()
 		left <- context.Cause(ctx)
@@ -495,7 +497,7 @@ func FuzzRequest(f *testing.F) {
 	f.Add(true, "/supvisors/start_args/p", "application/x-www-form-urlencoded", `wait=on&extra_args=%41`)
 	f.Add(true, "/system/multicall", "application/json", `[{"methodName": "m", "params": [1, 2.5, [], {"b": 1e400}]}]`)
 	f.Add(true, "/rpc/supervisor.readLog", "x/y+json", `[0, -10]`)
-	table, err := api.Remote(
+	table, err := api.Remote(methods.Declarations(),
 		func(_ context.Context, method string, args rpc.Args) (any, error) { return []any(args), nil })
 	if err != nil {
 		f.Fatal(err)

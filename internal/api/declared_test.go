@@ -15,9 +15,10 @@ import (
 func TestAccessIsDeclared(t *testing.T) {
 	here, _ := filepath.Glob("*.go") // Glob only fails for an invalid pattern.
 	below, _ := filepath.Glob("*/*.go")
+	apps, _ := filepath.Glob("../apps/methods/*.go")
 	there, _ := filepath.Glob("../../rpc/*.go")
 	files, methods := token.NewFileSet(), 0
-	for _, path := range slices.Concat(here, below, there) {
+	for _, path := range slices.Concat(here, below, apps, there) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}

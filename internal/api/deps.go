@@ -23,6 +23,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
+	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -83,7 +84,9 @@ type Deps struct {
 	// Members manages which nodes may belong to the cluster.
 	Members Members
 
-	// Rollouts distributes configuration sets and releases.
+	// AppMethods are the methods of internal/apps/methods, which the core does not import.
+	AppMethods []rpc.Method
+	// Rollouts knows the versions of apps, and checks their front pages.
 	Rollouts Rollouts
 	// CatchUp returns a message while the programs wait for a roll-out that this node has missed, and "" otherwise.
 	CatchUp func() string

@@ -22,6 +22,7 @@
 //   - supvisors: the supvisors.* methods and the event interface.
 //   - why: ops.why.
 //   - drain: the drain and the removal of nodes.
+//   - internal/apps/methods: the roll-outs. They arrive as [Deps.AppMethods].
 //
 // The packages faults, param, topology, listing and clusterjobs hold what the methods share.
 package api

@@ -12,7 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
-	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
@@ -69,9 +68,7 @@ func (o *operations) appsMethod() rpc.Method {
 
 func (o *operations) describeVersions(apps []ops.App) {
 	for i, app := range apps {
-		version := o.rollouts.FindVersion(rollout.NewSubject(rollout.App, app.Name), app.Version)
-		apps[i].Commit = version.Commit.OrNil()
-		apps[i].Deployed = version.Since
+		apps[i].Commit, apps[i].Deployed = o.rollouts.DescribeAppVersion(app.Name, app.Version)
 	}
 }
 

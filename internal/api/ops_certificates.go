@@ -2,25 +2,20 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/api/param"
-	"github.com/supvisors/supvisors/internal/apps/ingress/acme"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// certificateWait is how long a deploy waits for the first results of its orders.
-const certificateWait = 30 * time.Second
 
 // Certificates describes the domains of apps with their certificates.
 type Certificates interface {
 	// DomainsOf returns the entries of a program, in the order of the app's file. It never blocks.
 	DomainsOf(*cluster.ProgramView) []ops.Domain
-	// Await waits until each name of an app has a certificate or a reason why not, or until ctx is done.
-	Await(ctx context.Context, app string) ops.AppDomains
+	// CheckOwn returns an error unless a text is a usable certificate with its key.
+	CheckOwn(secret.String) error
 	// PrepareOwn returns the records that install or remove a user's certificate, and the app's served names that the
 	// new certificate covers. The previous certificate stays in use for the other names until they have an ordered
 	// certificate. PrepareOwn returns an error if a replacement omits a name for which no certificate can be ordered.
@@ -32,27 +27,12 @@ type Certificates interface {
 	ReplaceKeys(context.Context) (ordered, own []string, err error)
 }
 
-func certificateMethods(certificates Certificates) []rpc.Method {
-	return []rpc.Method{{
-		Name:   "ops.await_certificates",
-		Doc:    "Wait up to 30 seconds until each domain of an app has a certificate or a failed order.",
-		Access: rpc.Read,
-		Params: []rpc.Param{param.Application},
-		Result: rpc.Result{Kind: rpc.Struct, Doc: "the domains of the app, if any", Type: ops.AppDomains{}},
-		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			ctx, cancel := context.WithTimeout(ctx, certificateWait)
-			defer cancel()
-			return certificates.Await(ctx, a.String(0)), nil
-		},
-	}}
-}
-
 // prepareOwnCertificate checks a change of the secret settings.OwnCertificate. See Certificates.PrepareOwn.
 func (o *operations) prepareOwnCertificate(ctx context.Context, r settings.Record) ([]settings.Record, []string, error) {
 	if r.IsRemoved {
 		return o.domains.certificates.PrepareOwn(r)
 	}
-	if err := acme.CheckCertificate(r.Secret, time.Now()); err != nil {
+	if err := o.domains.certificates.CheckOwn(r.Secret); err != nil {
 		return nil, nil, rpc.NewFault(rpc.Failed, err.Error())
 	}
 	if err := o.rollouts.CheckOwnCertificate(ctx); err != nil {

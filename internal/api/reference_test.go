@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/apitest"
 	"github.com/supvisors/supvisors/internal/api/reference"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/testutil/doctest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -16,7 +17,7 @@ var updateReference = flag.Bool("update", false, "regenerate the API reference")
 
 func newCompleteTable(t *testing.T) *rpc.Table {
 	t.Helper()
-	table, err := rpc.NewTable(api.AllMethods()...)
+	table, err := rpc.NewTable(api.AllMethods(methods.Declarations())...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,20 +7,15 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// SiteResult is the result of the site check for one program. Both texts are empty if its front page serves.
-type SiteResult struct{ Failure, Warning string }
-
 // restartSiteCheck ends a restart with the last step of a deploy. Its zero value checks nothing.
 type restartSiteCheck struct {
-	rollouts Rollouts
 	programs []process.Namespec
-	before   rollout.PagesBefore
+	check    SiteCheck
 }
 
 // beginSiteCheck requests the front pages that a restart concerns, before the restart changes anything.
@@ -28,7 +23,7 @@ func (o *operations) beginSiteCheck(ctx context.Context, v *cluster.View, r clus
 	if r.Verb != cluster.VerbRestart || r.IsForced {
 		return restartSiteCheck{}
 	}
-	c := restartSiteCheck{rollouts: o.rollouts}
+	var c restartSiteCheck
 	for _, p := range v.Programs {
 		isNamed := func(name process.Namespec) bool {
 			named, _ := v.FindReplicas(name)
@@ -38,7 +33,7 @@ func (o *operations) beginSiteCheck(ctx context.Context, v *cluster.View, r clus
 			c.programs = append(c.programs, p.Name)
 		}
 	}
-	c.before = o.rollouts.AskPagesBefore(ctx, c.programs)
+	c.check = o.rollouts.BeginSiteCheck(ctx, c.programs)
 	return c
 }
 
@@ -54,7 +49,7 @@ func (c restartSiteCheck) conclude(ctx context.Context, outcomes []cluster.Repli
 			return o.Program == program && o.Info != nil && o.Info.State == process.Running
 		}
 		if slices.ContainsFunc(outcomes, isRunning) {
-			all.Go(func() { findings[i], errs[i] = c.rollouts.CheckSite(ctx, program, c.before) })
+			all.Go(func() { findings[i], errs[i] = c.check(ctx, program) })
 		}
 	}
 	all.Wait()

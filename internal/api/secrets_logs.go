@@ -3,7 +3,6 @@ package api
 import (
 	"time"
 
-	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 )
@@ -35,11 +34,6 @@ func (o *operations) withholdUndeployed(logs *output.Logs, q output.Query) (noti
 // redeployTime returns a time from which the logs belong to the app that was deployed after a Reset. The Reset's own
 // clock is too early, because the old programs still write while they stop.
 func (o *operations) redeployTime(reset settings.Record) time.Time {
-	clock := reset.Clock
-	for _, v := range o.rollouts.LocalVersions() {
-		if v.Subject.Kind() == rollout.App && v.Subject.Name() == reset.Application {
-			clock = max(clock, time.Unix(v.OldestSince, 0).UnixMicro())
-		}
-	}
-	return time.UnixMicro(clock)
+	oldest := time.Unix(o.rollouts.OldestAppVersionSince(reset.Application), 0)
+	return time.UnixMicro(max(reset.Clock, oldest.UnixMicro()))
 }

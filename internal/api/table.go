@@ -34,8 +34,7 @@ func listMethods(deps Deps, o *operations) []rpc.Method {
 		o.replicaMethods(),
 		o.secretMethods(),
 		o.dataMethods(),
-		rolloutMethods(deps.Rollouts),
-		certificateMethods(deps.Certificates),
+		deps.AppMethods,
 	)
 	if deps.IsClustered {
 		methods = slices.Concat(methods, supvisorsMethods(deps), o.sequenceMethods(), drainMethods(deps, o))
@@ -103,8 +102,8 @@ func NewProcessExplainer(deps Deps) why.ProcessExplainer {
 }
 
 // allMethods returns the declarations of all methods. Their handlers must not be called.
-func allMethods() []rpc.Method {
-	deps := Deps{IsClustered: true}
+func allMethods(appMethods []rpc.Method) []rpc.Method {
+	deps := Deps{IsClustered: true, AppMethods: appMethods}
 	return listMethods(deps, newOperations(deps))
 }
 
@@ -115,9 +114,11 @@ func showsUsage(m *rpc.Method) bool {
 }
 
 // Remote returns a method table that acts as a proxy for another daemon. It forwards every call to the function
-// call.
-func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
-	table, err := rpc.NewTable(allMethods()...)
+// call. appMethods declares the methods that the daemon gets as [Deps.AppMethods].
+func Remote(
+	appMethods []rpc.Method, call func(ctx context.Context, method string, args rpc.Args) (any, error),
+) (*rpc.Table, error) {
+	table, err := rpc.NewTable(allMethods(appMethods)...)
 	if err != nil {
 		return nil, err
 	}

@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestTraitsMatchTheTable(t *testing.T) {
 	var names []string
-	for _, m := range allMethods() {
+	for _, m := range allMethods(methods.Declarations()) {
 		if !strings.HasPrefix(m.Name, ops.Prefix) {
 			continue
 		}

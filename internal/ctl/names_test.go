@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -192,7 +193,7 @@ func TestTailOfAnyName(t *testing.T) {
 // TestFlagsOfMethods checks that each flag that a command sends is a declared parameter of the RPC method with
 // the same name.
 func TestFlagsOfMethods(t *testing.T) {
-	methods, err := api.Remote(nil)
+	methods, err := api.Remote(methods.Declarations(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

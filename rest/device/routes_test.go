@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/rest/device"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -259,7 +260,7 @@ func TestOwns(t *testing.T) {
 			t.Errorf("%q: %t", path, !want)
 		}
 	}
-	table, err := api.Remote(func(context.Context, string, rpc.Args) (any, error) { return nil, nil })
+	table, err := api.Remote(methods.Declarations(), func(context.Context, string, rpc.Args) (any, error) { return nil, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
@@ -60,6 +61,7 @@ func Deps(t *testing.T, sup *supervisortest.Supervisor) api.Deps {
 		Editor:            edit.New(edit.Config{Supervisor: sup.Supervisor}),
 		Tokens:            auth.NewTokens(nil, func([]auth.Token) error { return nil }),
 		Members:           noAuthority{},
+		AppMethods:        methods.Declarations(),
 		Rollouts:          noRollouts{},
 		CatchUp:           func() string { return "" },
 		AppData:           struct{ api.AppData }{},
@@ -102,7 +104,7 @@ func (noAuthority) Certificates() (string, certs.Shared) { return "", certs.Shar
 
 type noRollouts struct{ api.Rollouts }
 
-func (noRollouts) LocalVersions() []api.LocalVersion { return nil }
+func (noRollouts) OldestAppVersionSince(string) int64 { return 0 }
 
 type noLeases struct{ api.Owners }
 

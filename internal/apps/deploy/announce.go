@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
@@ -132,14 +131,24 @@ func reportedResultRecord(r rollout.Rollout) history.Record {
 	})
 }
 
-// LocalVersions implements api.Rollouts.
-func (d *driver) LocalVersions() (all []api.LocalVersion) {
+// OldestAppVersionSince implements api.Rollouts.
+func (d *driver) OldestAppVersionSince(app string) int64 {
+	for _, v := range d.LocalVersions() {
+		if v.Subject == rollout.NewSubject(rollout.App, app) {
+			return v.OldestSince
+		}
+	}
+	return 0
+}
+
+// LocalVersions returns the state of each configuration set, release and app as this node knows it. It does not block.
+func (d *driver) LocalVersions() (all []rollout.LocalVersion) {
 	now := d.snapshot()
 	for _, r := range now.Rollouts {
 		if r.IsRemoval() && r.Phase.Ended() && now.Inventories[r.Subject].InUse().Number == 0 {
 			continue
 		}
-		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Participates: d.subjectSkipReason(r.Subject) == ""}
+		v := rollout.LocalVersion{Subject: r.Subject, State: r.State(), Participates: d.subjectSkipReason(r.Subject) == ""}
 		if h := now.Inventories[r.Subject]; v.Participates {
 			v.Number = h.InUse().Number
 			v.OldestSince = h.InUse().Since

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -28,15 +28,15 @@ type setPlan struct {
 	endOffer func()
 }
 
-// PlanSet implements api.Rollouts.
-func (p *Part) PlanSet(ctx context.Context, q api.SetRequest) (ops.SetPlan, error) {
+// PlanSet implements methods.Rollouts.
+func (p *Part) PlanSet(ctx context.Context, q methods.SetRequest) (ops.SetPlan, error) {
 	plan, err := p.planSet(ctx, q)
 	plan.endOffer()
 	return plan.SetPlan, err
 }
 
-// ApplySet implements api.Rollouts.
-func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (ops.Rollout, error) {
+// ApplySet implements methods.Rollouts.
+func (p *Part) ApplySet(ctx context.Context, q methods.SetRequest) (ops.Rollout, error) {
 	plan, err := p.planSet(ctx, q)
 	switch {
 	case err != nil:
@@ -55,7 +55,7 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (ops.Rollout, err
 		})
 		if err == nil {
 			p.holdUntilPrepared(r, plan.endOffer)
-			return api.RolloutOf(r), nil
+			return methods.RolloutOf(r), nil
 		}
 	}
 	plan.endOffer()
@@ -65,7 +65,7 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (ops.Rollout, err
 // planSet checks a set on all nodes and returns what applying it would change. A request without files is a
 // rollback: it aborts the set's running roll-out, or else restores an earlier version. The caller must call
 // plan.endOffer, even after an error.
-func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err error) {
+func (p *Part) planSet(ctx context.Context, q methods.SetRequest) (plan setPlan, err error) {
 	subject := rollout.NewSubject(rollout.Set, q.Name)
 	c := p.collectStatus(ctx)
 	plan.endOffer, plan.Epoch = func() {}, rollout.Epoch(c.rollouts, subject)
@@ -153,7 +153,7 @@ func (t *draftOrder) estimateDuration() time.Duration {
 	return time.Duration(soaks) * t.Soak
 }
 
-// Fleet implements api.Rollouts.
+// Fleet implements methods.Rollouts.
 func (p *Part) Fleet(ctx context.Context) (f ops.FleetStatus) {
 	c := p.collectStatus(ctx)
 	subjects := []rollout.Subject{rollout.NewSubject(rollout.Set, rollout.MainSet)}
@@ -169,7 +169,7 @@ func (p *Part) Fleet(ctx context.Context) (f ops.FleetStatus) {
 			newest = r
 		}
 	}
-	f.Rollout = api.RolloutOf(newest)
+	f.Rollout = methods.RolloutOf(newest)
 	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.unreachable))
 	slices.Sort(nodes)
 	for _, subject := range subjects {

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/apps/archive"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -45,7 +45,7 @@ func (p *Part) deployApp(ctx context.Context, name string, q uploadQuery, body *
 		return ops.StartedDeploy{}, err
 	}
 	p.holdUntilPrepared(r, draft.endOffer)
-	return ops.StartedDeploy{Rollout: api.RolloutOf(r), Disclosures: draft.collectDisclosures()}, nil
+	return ops.StartedDeploy{Rollout: methods.RolloutOf(r), Disclosures: draft.collectDisclosures()}, nil
 }
 
 // planApp receives an archive and returns what its roll-out would change.
@@ -91,7 +91,7 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 	return plan, nil
 }
 
-// Undeploy implements api.Rollouts.
+// Undeploy implements methods.Rollouts.
 func (p *Part) Undeploy(ctx context.Context, name string) (ops.Rollout, error) {
 	c, err := p.admitAppRequest(ctx, name)
 	if err != nil {
@@ -106,14 +106,14 @@ func (p *Part) Undeploy(ctx context.Context, name string) (ops.Rollout, error) {
 		return ops.Rollout{}, rpc.NewFault(rpc.BadName, name+" is not a deployed app; supervisorctl releases lists them")
 	}
 	q := preflightRequest{Subject: p.apps.subject(name), ReusesVersion: true}
-	t, err := p.draftApp(ctx, c, q, api.RolloutOptions{Parallel: 1})
+	t, err := p.draftApp(ctx, c, q, methods.RolloutOptions{Parallel: 1})
 	if err != nil {
 		return ops.Rollout{}, err
 	}
 	t.IsFinal = true
 	t.IsAllAtOnce = true
 	r, err := p.submitToMaster(ctx, t.beginRequest(c))
-	return api.RolloutOf(r), err
+	return methods.RolloutOf(r), err
 }
 
 // admitAppRequest returns the status of the cluster, unless the caller cannot change the app now.
@@ -268,7 +268,7 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 
 // draftApp runs the preflight check of a deploy, a rollback, an undeploy or a newcomer's app on all nodes.
 func (p *Part) draftApp(
-	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions, uploadWarnings ...string,
+	ctx context.Context, c clusterStatus, q preflightRequest, o methods.RolloutOptions, uploadWarnings ...string,
 ) (*draftOrder, error) {
 	last := rolloutFor(c.rollouts, q.Subject)
 	if !isAdmin(caller.From(ctx)) {
@@ -332,7 +332,7 @@ func checkNameIsFree(v *cluster.View, name string) error {
 }
 
 // addAppNodes completes the request with the results of the nodes that get the code of an app.
-func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
+func (t *draftOrder) addAppNodes(c clusterStatus, o methods.RolloutOptions) error {
 	for _, node := range t.Nodes {
 		s := t.preflights[node]
 		if s.Keep != nil {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/apps/appdir"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 )
@@ -87,5 +87,5 @@ func (d *driver) describeForFollower(ctx context.Context, r rollout.Rollout) ops
 			r.Notes = append(slices.Clip(r.Notes), rollout.Note{Note: progress.Message(text)})
 		}
 	}
-	return api.RolloutOf(d.withMissingProcesses(ctx, withUncheckedSite(r)))
+	return methods.RolloutOf(d.withMissingProcesses(ctx, withUncheckedSite(r)))
 }

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/apps/appdir"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
@@ -62,7 +62,7 @@ func (c clusterStatus) releaseTerms(name string) (all releaseTerms, err error) {
 
 // draftRelease runs the preflight check of a release on all nodes.
 func (p *Part) draftRelease(
-	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions,
+	ctx context.Context, c clusterStatus, q preflightRequest, o methods.RolloutOptions,
 ) (*draftOrder, error) {
 	t, err := p.preflightCluster(ctx, c, q, o)
 	if err != nil {
@@ -107,7 +107,7 @@ func (t *draftOrder) requireArchive() {
 	}
 }
 
-// Releases implements api.Rollouts.
+// Releases implements methods.Rollouts.
 func (p *Part) Releases(ctx context.Context, names []string) (list ops.ReleaseStatus, err error) {
 	only := ""
 	if len(names) == 1 {
@@ -133,7 +133,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list ops.ReleaseSt
 			continue
 		}
 		if r := rolloutFor(c.rollouts, subject); r.Phase != 0 {
-			list.Rollouts = append(list.Rollouts, api.RolloutOf(r))
+			list.Rollouts = append(list.Rollouts, methods.RolloutOf(r))
 		}
 		list.Releases = append(list.Releases, c.listReleases(subject)...)
 		list.Differences = append(list.Differences, c.releaseDifferences(subject)...)

@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -44,7 +44,7 @@ func (d *driver) awaitFollowable(ctx context.Context, subject rollout.Subject) {
 	})
 }
 
-// Follow implements api.Rollouts.
+// Follow implements methods.Rollouts.
 func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (ops.Rollout, error) {
 	if subject.Kind() == rollout.Release {
 		subject = d.snapshot().subjectToFollow(subject.Name())
@@ -71,7 +71,7 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
 		return ops.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():
-		return api.RolloutOf(now.replaced[subject]), nil
+		return methods.RolloutOf(now.replaced[subject]), nil
 	case r.FromID.Serial == serial:
 		result := ops.Rollout{Serial: serial, State: rollout.Done.State()}
 		result.SetNotes(progress.Messages(subject.Title(r.From) + " is in use"))
@@ -113,14 +113,14 @@ func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollou
 	return replaced
 }
 
-// Watch implements api.Rollouts.
+// Watch implements dashboard.Rollouts.
 func (d *driver) Watch(ctx context.Context, changed func(ops.Rollout)) {
 	var known map[rollout.Subject]*rollout.Rollout
 	_, _ = d.await(ctx, func(now *snapshot) bool { // The wait ends only when ctx or the daemon ends.
 		for i := range now.Rollouts {
 			subject := now.Rollouts[i].Subject
 			if !reflect.DeepEqual(now.revisions[subject], known[subject]) { // Equal pointers end the comparison at once.
-				changed(api.RolloutOf(now.Rollouts[i]))
+				changed(methods.RolloutOf(now.Rollouts[i]))
 			}
 		}
 		known = now.revisions

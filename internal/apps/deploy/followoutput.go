@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -34,7 +34,7 @@ type outputCursor struct {
 	Ended bool                      `json:"ended,omitempty"` // Ended is true if no more output will follow.
 }
 
-// FollowOutput implements api.Rollouts.
+// FollowOutput implements methods.Rollouts.
 func (p *Part) FollowOutput(
 	ctx context.Context, name string, serial, seen int, cursorText string,
 ) (ops.RolloutOutput, error) {
@@ -73,7 +73,7 @@ func (p *Part) FollowOutput(
 		}
 	default:
 		result.Rollout = p.describeForFollower(ctx, r)
-		result.Times = api.TimesOf(r)
+		result.Times = methods.TimesOf(r)
 		result.Output, cursor = p.collectOutput(ctx, r, cursor)
 	}
 	text, err := json.Marshal(cursor)
@@ -94,11 +94,11 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 	if err != nil {
 		return
 	}
-	phase := api.PhaseOf(rolloutFor(now.Rollouts, subject))
+	phase := methods.PhaseOf(rolloutFor(now.Rollouts, subject))
 	hasProgressed := func(now *snapshot) bool {
 		r := rolloutFor(now.Rollouts, subject)
 		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.ProgressLines()) > seen ||
-			api.PhaseOf(r) != phase
+			methods.PhaseOf(r) != phase
 	}
 	if hasProgressed(now) {
 		return

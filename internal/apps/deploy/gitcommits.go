@@ -44,15 +44,15 @@ func (c clusterStatus) withCommit(subject rollout.Subject, v rollout.Version) ro
 	return v
 }
 
-// FindVersion implements api.Rollouts.
-func (d *driver) FindVersion(subject rollout.Subject, number int) rollout.Version {
-	known := listKnownVersions(d.snapshot().Saved, subject)
+// DescribeAppVersion implements api.Rollouts.
+func (d *driver) DescribeAppVersion(app string, number int) (commit *git.Commit, since int64) {
+	known := listKnownVersions(d.snapshot().Saved, rollout.NewSubject(rollout.App, app))
 	for _, v := range known {
 		if v.Number == number {
-			return v.WithCommitFrom(known...)
+			return v.WithCommitFrom(known...).Commit.OrNil(), v.Since
 		}
 	}
-	return rollout.Version{}
+	return nil, 0
 }
 
 // listKnownVersions returns the versions in the last roll-out and the inventory of a node, with repetitions.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/identity"
@@ -99,7 +99,7 @@ func (p *Part) checkNewcomerVersion(
 	defer endOffer()
 	version := rollout.Version{App: rollout.AppVersion{ManifestSum: manifest.sum(), AdminSum: manifest.sum()}}
 	q := preflightRequest{Subject: request.Subject, Version: version, Source: p.deps.NodeName, IsOfNewcomer: true}
-	t, err := p.draftApp(ctx, c, q, api.RolloutOptions{Parallel: 1})
+	t, err := p.draftApp(ctx, c, q, methods.RolloutOptions{Parallel: 1})
 	if err != nil {
 		return nil, err
 	}

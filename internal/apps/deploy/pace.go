@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -45,7 +45,7 @@ func rankNodes(v *cluster.View, changes []cluster.ReplicaChange) map[string]urge
 }
 
 // planPace sorts the nodes by urgency, and chooses the pace of the roll-out.
-func (t *draftOrder) planPace(v *cluster.View, c clusterStatus, o api.RolloutOptions) {
+func (t *draftOrder) planPace(v *cluster.View, c clusterStatus, o methods.RolloutOptions) {
 	ranks := rankNodes(v, t.Replicas)
 	ranks[o.First] = isNamedFirst
 	slices.SortStableFunc(t.Nodes, func(a, b string) int { return cmp.Compare(ranks[b], ranks[a]) })

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -152,7 +152,7 @@ type draftOrder struct {
 
 // preflightCluster checks a version on all nodes, and chooses the nodes that take part in its roll-out.
 func (d *driver) preflightCluster(
-	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions,
+	ctx context.Context, c clusterStatus, q preflightRequest, o methods.RolloutOptions,
 ) (*draftOrder, error) {
 	ctx, cancel := context.WithTimeout(ctx, preflightTimeout)
 	defer cancel()

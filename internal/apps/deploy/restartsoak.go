@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/apps/deploy/requests"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
@@ -58,7 +58,7 @@ type restartSoak struct {
 // run gives its verdict to the scheduler, unless ctx ends first.
 func (s restartSoak) run(ctx context.Context) {
 	deps := s.driver.deps
-	length := process.Seconds(api.DefaultSoak)
+	length := process.Seconds(methods.DefaultSoak)
 	if app, isHere := deps.Supervisor.Loaded().App(s.Program.Group); isHere {
 		length = app.Soak
 	}

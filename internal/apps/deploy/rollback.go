@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -88,16 +88,16 @@ type unchangedError struct{ error }
 
 func (e unchangedError) Unwrap() []error { return []error{e.error, rollout.ErrUnchanged} }
 
-// RollBackRelease implements api.Rollouts. It starts the rollback of a release to the given number, or to the
+// RollBackRelease implements methods.Rollouts. It starts the rollback of a release to the given number, or to the
 // previous release if number is 0. Each node then carries it out as a roll-out of that earlier version.
 func (p *Part) RollBackRelease(
-	ctx context.Context, name string, number int, o api.RolloutOptions,
+	ctx context.Context, name string, number int, o methods.RolloutOptions,
 ) (ops.Rollout, error) {
 	return p.startRollback(ctx, name, rollbackOrder{RolloutOptions: o, number: number})
 }
 
-// RollBack implements api.Rollouts.
-func (p *Part) RollBack(ctx context.Context, name string, number int, o api.RolloutOptions) (ops.Rollout, error) {
+// RollBack implements methods.Rollouts.
+func (p *Part) RollBack(ctx context.Context, name string, number int, o methods.RolloutOptions) (ops.Rollout, error) {
 	if err := requireLogin(ctx); err != nil {
 		return ops.Rollout{}, err
 	}
@@ -107,7 +107,7 @@ func (p *Part) RollBack(ctx context.Context, name string, number int, o api.Roll
 
 // rollbackOrder is a user's request for an earlier version.
 type rollbackOrder struct {
-	api.RolloutOptions
+	methods.RolloutOptions
 	number int // number is 0 for the previous version.
 	// isCommand is true for the rollback command, and false for deploy --back.
 	isCommand bool
@@ -131,7 +131,7 @@ func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) 
 	q.Order.IsForced = o.IsForced
 	q.Order.IsFinal = o.IsForced
 	r, err := p.submitToMaster(ctx, q)
-	display := api.RolloutOf(r)
+	display := methods.RolloutOf(r)
 	if last := rolloutFor(c.rollouts, subject); err == nil && o.number == 0 && wasRolledBack(last) {
 		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
 			subject.Title(last.Complete()))

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/apps/appdir"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -81,7 +81,7 @@ func hasReplicas(programs []*cluster.ProgramView, node string) bool {
 
 // leaveOutSick removes the sick nodes from the preflight results. Like a node that is down, one with a full disk is
 // left out of a set or a release only on request, because their processes may be unable to move.
-func (t *draftOrder) leaveOutSick(v *cluster.View, master string, o api.RolloutOptions) {
+func (t *draftOrder) leaveOutSick(v *cluster.View, master string, o methods.RolloutOptions) {
 	isApp := t.Subject.Kind() == rollout.App
 	programs := v.Programs
 	if isApp {

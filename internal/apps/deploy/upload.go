@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/git"
@@ -179,7 +180,7 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started o
 }
 
 type uploadQuery struct {
-	api.RolloutOptions
+	methods.RolloutOptions
 	file   string
 	follow bool
 	isPlan bool
@@ -204,7 +205,7 @@ func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
 	}
 	first := ""
 	parallel := 1
-	soak := api.DefaultSoak
+	soak := methods.DefaultSoak
 	withoutMissing := false
 	force := false
 	for key := range values {
@@ -240,7 +241,7 @@ func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
 			return q, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.40q: %v", key, err))
 		}
 	}
-	q.RolloutOptions, err = api.NewRolloutOptions(first, parallel, soak, withoutMissing)
+	q.RolloutOptions, err = methods.NewRolloutOptions(first, parallel, soak, withoutMissing)
 	q.ForcesMigration = force
 	q.IsSpareOptional = force
 	q.HasSoak = values.Has("soak")
@@ -296,7 +297,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	order.Order.To.File = q.file
 	order.Order.To.Commit = u.chooseCommit(ctx, q.commit, nil)
 	r, err := p.submitUpload(ctx, &p.releases.versionStore, order, u)
-	return api.RolloutOf(r), err
+	return methods.RolloutOf(r), err
 }
 
 // submitUpload starts the roll-out of an upload, and offers it until all nodes have fetched it. It takes over the file.

@@ -102,7 +102,7 @@ func visitorPort(options *config.Ingress, e domain.Entry) int {
 	return port
 }
 
-// Await implements api.Certificates.
+// Await implements methods.Certificates.
 func (c CertificateStatus) Await(ctx context.Context, app string) ops.AppDomains {
 	watch := c.store.deps.Scheduler.Watch(1)
 	defer watch.Close()

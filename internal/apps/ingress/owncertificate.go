@@ -23,6 +23,11 @@ import (
 // wrappingKeyPrefix begins the name of a wrapping key. The rest is random, so that clusters that meet keep both keys.
 const wrappingKeyPrefix = "wrapping-key-"
 
+// CheckOwn implements api.Certificates.
+func (CertificateStatus) CheckOwn(text secret.String) error {
+	return acme.CheckCertificate(text, time.Now())
+}
+
 // PrepareOwn implements api.Certificates.
 func (c CertificateStatus) PrepareOwn(r settings.Record) (records []settings.Record, covered []string, err error) {
 	state := c.store.read()

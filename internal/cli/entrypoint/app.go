@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/ingress/control"
 	"github.com/supvisors/supvisors/internal/apps/ingress/server"
 	"github.com/supvisors/supvisors/internal/apps/ingress/static"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/cli/pidproxy"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/daemon"
@@ -37,7 +38,7 @@ func runCommand(args []string, stdout, stderr io.Writer) int {
 	case "pidproxy":
 		return pidproxy.Main(args[0], args[1:], stdout, stderr)
 	case "supvisorsflask":
-		return restapi.Main(args[1:], stdout, stderr)
+		return restapi.Main(args[1:], stdout, stderr, methods.Declarations())
 	case "echo_supervisord_conf":
 		return echoSampleConf(args[1:], stdout, stderr)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/cli/check"
 	"github.com/supvisors/supvisors/internal/cli/importer"
 	"github.com/supvisors/supvisors/internal/cli/join"
@@ -40,7 +41,9 @@ var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"restore": func(args []string, stdout, stderr io.Writer) int {
 		return restore.Main(args[2:], os.Stdin, stdout, stderr)
 	},
-	"rest": func(args []string, stdout, stderr io.Writer) int { return restapi.Main(args[2:], stdout, stderr) },
+	"rest": func(args []string, stdout, stderr io.Writer) int {
+		return restapi.Main(args[2:], stdout, stderr, methods.Declarations())
+	},
 	"pidproxy": func(args []string, stdout, stderr io.Writer) int {
 		return pidproxy.Main(args[0]+" pidproxy", args[2:], stdout, stderr)
 	},

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/appsocket"
 	"github.com/supvisors/supvisors/internal/apps/deploy"
 	"github.com/supvisors/supvisors/internal/apps/ingress"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/run"
 	"github.com/supvisors/supvisors/internal/cluster/discovery/dns"
 	"github.com/supvisors/supvisors/internal/cluster/leases"
@@ -343,7 +344,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	}
 	problemList.Connect(notifier.Probe)
 
-	methods := methodtable.NewPart(methodtable.Deps{
+	methodTable := methodtable.NewPart(methodtable.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
 		State:      store.folder,
@@ -364,6 +365,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Examine:    problemList.Examine,
 		Receivers:  notifier,
 
+		AppMethods:     methods.All(rollouts, ingressPart.Certificates()),
 		Rollouts:       rollouts,
 		CatchUp:        rollouts.DescribeCatchUp,
 		AppData:        data,
@@ -373,7 +375,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 
 		ClusterParts: node.clusterParts,
 	})
-	if err := w.opener.Open(methods); err != nil {
+	if err := w.opener.Open(methodTable); err != nil {
 		return err
 	}
 
@@ -392,7 +394,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	if err := w.opener.Open(commands); err != nil {
 		return err
 	}
-	if err := w.openClientAPIs(store, node, methods, rollouts, problemList); err != nil {
+	if err := w.openClientAPIs(store, node, methodTable, rollouts, problemList); err != nil {
 		return err
 	}
 
@@ -406,12 +408,12 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		NodeName:   node.name,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
-		Directory:  methods.Directory(),
+		Directory:  methodTable.Directory(),
 	})
 	if err := w.opener.Open(discovery); err != nil {
 		return err
 	}
-	rollouts.Connect(methods.ProcessExplainer(), methods.Directory(), discovery.Templates())
+	rollouts.Connect(methodTable.ProcessExplainer(), methodTable.Directory(), discovery.Templates())
 
 	// The metrics part includes only the collectors of the parts that opened before it.
 	metricsPart := metrics.NewPart(metrics.Deps{
@@ -421,7 +423,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Scheduler:   node.scheduler,
 		Supervisor:  node.manager.Supervisor(),
 		ProblemList: problemList,
-		Rollouts:    rollouts,
+		Versions:    rollouts.LocalVersions,
 
 		CopyAges:            data.CopyAges,
 		CertificateExpiries: ingressPart.Certificates().Expiries,
@@ -436,7 +438,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Hooks:      w.hooks,
 		Gate:       store.access.Gate(),
 		Supervisor: node.manager.Supervisor(),
-		Table:      methods.Table(),
+		Table:      methodTable.Table(),
 	})
 	if err := w.opener.Open(appSockets); err != nil {
 		return err
@@ -450,7 +452,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Children:   node.manager.Children(),
 		Topology:   clusternode.NewTopology(node.cluster),
 		CaughtUp:   rollouts.CaughtUp(),
-		CheckLoops: methods.CheckLoops,
+		CheckLoops: methodTable.CheckLoops,
 	})
 	server := port.NewServer(node.ports, node.cluster, node.manager.Supervisor())
 	if err := w.opener.Open(server); err != nil {
@@ -465,7 +467,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 
 // openClientAPIs opens the event interface, the REST API, the web pages, the device API and the agent API.
 func (w wiring) openClientAPIs(
-	store *storageParts, node *nodeParts, methods *methodtable.Part, rollouts *deploy.Part, problemList *problems.Part,
+	store *storageParts, node *nodeParts, methodTable *methodtable.Part, rollouts *deploy.Part, problemList *problems.Part,
 ) error {
 	if node.cluster != nil {
 		eventLink := events.NewPart(events.Deps{
@@ -482,7 +484,7 @@ func (w wiring) openClientAPIs(
 	rest := restapi.NewPart(restapi.Deps{
 		Env:     w.env,
 		Hooks:   w.hooks,
-		Table:   methods.Table(),
+		Table:   methodTable.Table(),
 		Cluster: node.cluster,
 	})
 	if err := w.opener.Open(rest); err != nil {
@@ -491,7 +493,7 @@ func (w wiring) openClientAPIs(
 	legacyPages := legacyui.NewPart(legacyui.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
-		Table:      methods.Table(),
+		Table:      methodTable.Table(),
 		Cluster:    node.cluster,
 		Supervisor: node.manager.Supervisor(),
 	})
@@ -503,7 +505,7 @@ func (w wiring) openClientAPIs(
 		Env:         w.env,
 		Hooks:       w.hooks,
 		State:       store.folder,
-		Table:       methods.Table(),
+		Table:       methodTable.Table(),
 		Cluster:     node.cluster,
 		Scheduler:   node.scheduler,
 		Supervisor:  node.manager.Supervisor(),

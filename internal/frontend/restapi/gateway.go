@@ -87,7 +87,8 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 }
 
 // Main runs a REST gateway in front of another daemon until SIGTERM or SIGINT, and returns the exit status.
-func Main(args []string, stdout, stderr io.Writer) int {
+// appMethods declares the methods that the daemon has in addition to those of package api.
+func Main(args []string, stdout, stderr io.Writer, appMethods []rpc.Method) int {
 	o, err := parseGateway(args, os.Getenv)
 	if err == nil && o.help {
 		fmt.Fprint(stdout, subcommand.REST.Help())
@@ -96,7 +97,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	if err == nil {
-		err = o.serve(ctx, slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: o.level})))
+		err = o.serve(ctx, appMethods, slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: o.level})))
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "Error:", err)
@@ -106,7 +107,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 }
 
 // serve accepts REST clients until ctx is done.
-func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
+func (o gatewayOptions) serve(ctx context.Context, appMethods []rpc.Method, logger *slog.Logger) error {
 	var table *rpc.Table
 	o.client.MaxReply = maxGatewayReply
 	o.client.Reserve = func(ctx context.Context, n int64) error { return table.Reserve(ctx, n) }
@@ -119,7 +120,7 @@ func (o gatewayOptions) serve(ctx context.Context, logger *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	table, err = api.Remote(func(ctx context.Context, method string, args rpc.Args) (value any, err error) {
+	table, err = api.Remote(appMethods, func(ctx context.Context, method string, args rpc.Args) (value any, err error) {
 		err = client.Call(ctx, method, &value, args...)
 		return value, err
 	})

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/access/listener"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -56,11 +57,11 @@ func TestGatewayCommandLine(t *testing.T) {
 		}
 	}
 	var out, failed bytes.Buffer
-	if code := Main([]string{"--help"}, &out, &failed); code != 0 ||
+	if code := Main([]string{"--help"}, &out, &failed, nil); code != 0 ||
 		!strings.HasPrefix(out.String(), "supvisors rest --") {
 		t.Errorf("%d %q %q", code, out.String(), failed.String())
 	}
-	if code := Main([]string{"-u", "ftp://x"}, &out, &failed); code != 2 ||
+	if code := Main([]string{"-u", "ftp://x"}, &out, &failed, nil); code != 2 ||
 		!strings.Contains(failed.String(), "Error: server url") {
 		t.Errorf("%d %q", code, failed.String())
 	}
@@ -80,7 +81,7 @@ func TestGatewayIdentifiesItselfAsProxy(t *testing.T) {
 
 	log, logWriter := io.Pipe()
 	go func() {
-		logWriter.CloseWithError(options.serve(t.Context(), slog.New(slog.NewJSONHandler(logWriter, nil))))
+		logWriter.CloseWithError(options.serve(t.Context(), methods.Declarations(), slog.New(slog.NewJSONHandler(logWriter, nil))))
 	}()
 	var opened struct {
 		Address net.TCPAddr `json:"address"`

@@ -57,7 +57,7 @@ type Config struct {
 	MainLog   func() (path string, err error)
 	Version   string
 	Versions  api.AppVersions
-	Rollouts  api.Rollouts  // if nil, no roll-outs are shown
+	Rollouts  Rollouts      // if nil, no roll-outs are shown
 	Problems  doctor.Lister // if nil, the problems are shown as unknown
 	Theme     Theme
 	Log       *slog.Logger

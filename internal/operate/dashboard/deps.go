@@ -21,7 +21,7 @@ type Deps struct {
 	Supervisor  *supervisor.Supervisor
 	ProblemList doctor.Lister
 	Versions    api.AppVersions
-	Rollouts    api.Rollouts
+	Rollouts    Rollouts
 	Theme       Theme
 }
 

@@ -8,6 +8,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+// Rollouts reports the progress of roll-outs. Its errors are RPC faults.
+type Rollouts interface {
+	// Watch calls changed with the latest roll-out of each configuration set and release, and again after each
+	// step, until ctx is canceled. It sends no requests to other nodes.
+	Watch(ctx context.Context, changed func(ops.Rollout))
+	// FollowOutput waits until the roll-out of a release has more than seen progress lines, or output beyond the cursor.
+	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (ops.RolloutOutput, error)
+	// Releases returns the status of the named releases, or a fault if the caller may not access them.
+	Releases(ctx context.Context, names []string) (ops.ReleaseStatus, error)
+}
+
 // followRollouts sends a client the latest roll-out of each set, app and release that its user may see, and then
 // every update, until ctx is done.
 func (d *Dashboard) followRollouts(ctx context.Context, user scope, to chan<- message) {

@@ -3,9 +3,9 @@ package metrics
 import (
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -19,7 +19,8 @@ type Deps struct {
 	Scheduler   clusternode.Scheduler
 	Supervisor  *supervisor.Supervisor
 	ProblemList doctor.Lister
-	Rollouts    api.Rollouts
+	// Versions returns the state of each configuration set, release and app on this node. It does not block.
+	Versions func() []rollout.LocalVersion
 	// CertificateExpiries returns, by domain, when the certificates of the ingress expire.
 	CertificateExpiries func() map[string]time.Time
 	// CopyAges returns, by app, the age of the copy of the data that is live on this node.

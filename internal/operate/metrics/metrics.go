@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/daemon/health"
@@ -42,7 +42,7 @@ type Config struct {
 	// Period selects the integration period of Statistics to export, normally the shortest.
 	Period   time.Duration
 	Health   func() []health.Check         // nil if there are no health checks
-	Versions func() []api.LocalVersion     // nil if there are no roll-outs
+	Versions func() []rollout.LocalVersion // nil if there are no roll-outs
 	Programs func() []*cluster.ProgramView // nil if there are no replicas
 	Problems doctor.Lister                 // may be nil
 	More     []prometheus.Collector        // collectors of other daemon components

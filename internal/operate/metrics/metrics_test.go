@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
@@ -66,7 +66,7 @@ func everything() snapshot {
 		certificates: map[string]time.Time{"shop.example.com": epoch},
 		copyAges:     map[string]time.Duration{"shop": time.Minute},
 		requests:     []route.ProgramCounts{{App: "shop", Program: "web"}},
-		versions: []api.LocalVersion{
+		versions: []rollout.LocalVersion{
 			{Subject: "release shop", State: "degraded", Participates: true, Number: 7, Behind: true},
 			{Subject: "set main", State: "done"},
 		},

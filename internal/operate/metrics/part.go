@@ -32,7 +32,7 @@ func (p *Part) Open() error {
 		cfg.Statistics = c.Statistics
 		cfg.Period = deps.Config.Supvisors.StatsPeriods[0]
 	}
-	cfg.Versions = deps.Rollouts.LocalVersions
+	cfg.Versions = deps.Versions
 	cfg.Credentials = deps.Credentials
 	cfg.CertificateExpiries = deps.CertificateExpiries
 	cfg.CopyAges = deps.CopyAges

@@ -1,9 +1,6 @@
 package metrics
 
-import (
-	"github.com/supvisors/supvisors/internal/api"
-	"github.com/supvisors/supvisors/internal/apps/rollout"
-)
+import "github.com/supvisors/supvisors/internal/apps/rollout"
 
 // rolloutStates are the values of the label "state". Each always has a series, so that alerts see 0 rather than
 // a gap.
@@ -12,7 +9,7 @@ var rolloutStates = []string{
 	rollout.RollbackFailed.State(),
 }
 
-func (s sink) rollouts(versions []api.LocalVersion) {
+func (s sink) rollouts(versions []rollout.LocalVersion) {
 	for _, v := range versions {
 		kind, name := v.Subject.Kind(), v.Subject.Name()
 		for _, state := range rolloutStates {

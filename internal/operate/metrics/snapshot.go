@@ -3,9 +3,9 @@ package metrics
 import (
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/daemon/health"
@@ -26,7 +26,7 @@ type snapshot struct {
 	view      *cluster.View // nil for a standalone supervisor
 	programs  []*cluster.ProgramView
 	health    node.Health
-	versions  []api.LocalVersion
+	versions  []rollout.LocalVersion
 	host      *stats.HostSample                // nil if there is no sample
 	usage     map[process.Namespec]stats.Point // only processes that have a sample
 

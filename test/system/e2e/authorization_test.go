@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
@@ -155,7 +156,7 @@ func sampleArgs(t *testing.T, method string) []any {
 	case "supvisors.start_args": // Only extra arguments reach other nodes.
 		return []any{"other", "other"}
 	}
-	table, err := api.Remote(nil)
+	table, err := api.Remote(methods.Declarations(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -66,7 +66,9 @@ func TestWhyNotStarted(t *testing.T) {
 		return errors.As(h.Call(nil, "supvisors.start_process", "CONFIG", "lost"), &fault) && fault.Code == rpc.AbnormalTermination
 	})
 	var reasons []supvisors.ProcessReason
-	want := []supvisors.ProcessReason{{Application: "lost", Name: "lost", Reason: "No resource available; no instance is allowed by the rules"}}
+	want := []supvisors.ProcessReason{
+		{Application: "lost", Name: "lost", Reason: "No resource available; no instance is allowed by the rules"},
+	}
 	if err := h.Call(&reasons, "supvisors.get_process_reasons"); err != nil || !slices.Equal(reasons, want) {
 		t.Errorf("reasons %q, %v", reasons, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
@@ -257,8 +258,8 @@ func (s *secretSearch) clientOf(t *testing.T, user, agent string) *rpc.Client {
 }
 
 // readingMethods returns the methods of the daemon that a reader may call.
-func readingMethods(t *testing.T, client *rpc.Client) (methods []*rpc.Method) {
-	table, err := api.Remote(nil)
+func readingMethods(t *testing.T, client *rpc.Client) (found []*rpc.Method) {
+	table, err := api.Remote(methods.Declarations(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,10 +273,10 @@ func readingMethods(t *testing.T, client *rpc.Client) (methods []*rpc.Method) {
 			t.Fatalf("service.Remote lacks the method %s", name)
 		}
 		if m.Access == rpc.Read {
-			methods = append(methods, m)
+			found = append(found, m)
 		}
 	}
-	return methods
+	return found
 }
 
 // sampleArguments returns lists of the required arguments of a method: one for each program, if it takes a name.

@@ -47,6 +47,7 @@ type Deps struct {
 	Examine    func(context.Context) doctor.List
 	Receivers  api.Receivers
 
+	AppMethods     []rpc.Method
 	Rollouts       api.Rollouts
 	CatchUp        func() string
 	AppData        api.AppData

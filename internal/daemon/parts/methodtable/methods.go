@@ -120,6 +120,7 @@ func (m *Part) newAPIDeps(directory *discovery.Directory) api.Deps {
 		Tokens:  deps.Gate.Tokens,
 		Members: deps.Members,
 
+		AppMethods:     deps.AppMethods,
 		Rollouts:       deps.Rollouts,
 		CatchUp:        deps.CatchUp,
 		AppData:        deps.AppData,

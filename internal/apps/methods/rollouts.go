@@ -1,0 +1,120 @@
+package methods
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
+	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// RolloutOptions controls the order and the pace in which a roll-out updates the nodes.
+type RolloutOptions struct {
+	First          string
+	Parallel       int
+	Soak           time.Duration
+	WithoutMissing bool
+	// HasParallel and HasSoak are true if the user has chosen the values, which then limit the pace.
+	HasParallel, HasSoak bool
+	// IsForced makes a rollback continue after failures, and ignore the budgets of unavailable replicas.
+	IsForced bool
+	// ForcesMigration lets a deploy run prepare_once although an earlier one may still be running.
+	ForcesMigration bool
+	// IsSpareOptional lets a deploy continue without a spare that has failed.
+	IsSpareOptional bool
+}
+
+const (
+	// DefaultSoak is the default number of seconds for which changed processes must stay RUNNING before a
+	// roll-out continues.
+	DefaultSoak = 10
+	maxSoak     = 24 * 60 * 60
+)
+
+// NewRolloutOptions validates the roll-out options that a client sent. soak is in seconds.
+func NewRolloutOptions(first string, parallel, soak int, withoutMissing bool) (RolloutOptions, error) {
+	if parallel < 1 || soak < 0 || soak > maxSoak {
+		return RolloutOptions{}, rpc.NewFault(rpc.IncorrectParameters,
+			"parallel must be at least 1, and soak between 0 and 86400 seconds")
+	}
+	return RolloutOptions{
+		First:          first,
+		Parallel:       parallel,
+		Soak:           time.Duration(soak) * time.Second,
+		WithoutMissing: withoutMissing,
+	}, nil
+}
+
+func rolloutMembers(soak int) []rpc.Param {
+	return []rpc.Param{
+		{Name: "first", Kind: rpc.String, Doc: "the nick of the node that changes first"},
+		{
+			Name: "parallel", Kind: rpc.Int, Default: 1, StaysOmitted: true,
+			Doc: "how many nodes change at once after the first",
+		},
+		{
+			Name: "soak", Kind: rpc.Int, Default: soak, StaysOmitted: true,
+			Doc: "seconds for which changed processes have to stay RUNNING",
+		},
+		{Name: "without_missing", Kind: rpc.Boolean, Doc: "skip unreachable nodes"},
+	}
+}
+
+// parseRolloutOptions reads the options that rolloutMembers declares from the first argument of a call.
+func parseRolloutOptions(a rpc.Args, defaultSoak int) (RolloutOptions, error) {
+	parallel, hasParallel := a.Struct(0).Get("parallel")
+	if !hasParallel {
+		parallel = 1
+	}
+	soak, hasSoak := a.Struct(0).Get("soak")
+	if !hasSoak {
+		soak = defaultSoak
+	}
+	o, err := NewRolloutOptions(param.Option[string](a, "first"), parallel.(int), soak.(int),
+		param.Option[bool](a, "without_missing"))
+	o.HasParallel = hasParallel
+	o.HasSoak = hasSoak
+	return o, err
+}
+
+func rolloutMethod(r Rollouts) rpc.Method {
+	return rpc.Method{
+		Name:   "ops.rollout",
+		Doc:    "Wait up to 20 seconds until a roll-out has new progress lines or has ended.",
+		Access: rpc.Read,
+		Params: param.Options(rpc.Param{
+			Name:    "set",
+			Kind:    rpc.String,
+			Default: rollout.MainSet,
+			Doc:     "the name of the set",
+		},
+			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release or an app, in place of a set"},
+			rpc.Param{
+				Name: "serial",
+				Kind: rpc.Int,
+				Doc:  "the serial number of the roll-out; if omitted, the latest roll-out is returned immediately",
+			},
+			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many progress lines the client has already received"}),
+		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its progress lines so far", Type: ops.Rollout{}},
+		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+			subject := rollout.NewSubject(rollout.Set, param.Option[string](a, "set"))
+			release := param.Option[string](a, "release")
+			if release != "" {
+				subject = rollout.NewSubject(rollout.Release, release)
+			}
+			if caller.From(ctx).Programs != "" {
+				if release == "" {
+					return nil, faults.OutOfScope(string(subject))
+				}
+				if _, err := r.Releases(ctx, []string{release}); err != nil {
+					return nil, err
+				}
+			}
+			return r.Follow(ctx, subject, param.Option[int](a, "serial"), param.Option[int](a, "seen"))
+		},
+	}
+}
