@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/state/history/catalog"
 	"github.com/supvisors/supvisors/internal/state/history/crash"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
@@ -42,7 +43,7 @@ type Deps struct {
 	SupervisorVersion string
 	// PID is the process ID of the daemon.
 	PID int
-	Log *supervisor.ActivityLog
+	Log *activitylog.Log
 	// TailfLimit is the number of existing bytes that a followed log starts with. 0 selects Supervisor's
 	// default of 1024.
 	TailfLimit int64 `deps:"optional"`

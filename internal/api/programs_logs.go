@@ -9,7 +9,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/rpc"
@@ -118,9 +117,9 @@ func (p *programs) readMainLog(_ context.Context, a rpc.Args) (any, error) {
 // file name.
 func (p *programs) clearMainLog(context.Context, rpc.Args) (any, error) {
 	err := p.sup.ClearMainLog()
-	var none *supervisor.NoFileError
+	var none *logfile.NoFileError
 	if errors.As(err, &none) {
-		err = &supervisor.NoFileError{}
+		err = &logfile.NoFileError{}
 	}
 	return true, err
 }

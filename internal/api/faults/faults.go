@@ -90,7 +90,7 @@ func From(err error) error {
 		request *cluster.RequestError
 		subject *subjectError
 		command *child.CommandError
-		noFile  *supervisor.NoFileError
+		noFile  *logfile.NoFileError
 		bad     *config.Error
 		spawn   *child.SpawnError
 		refused *child.RefusedError

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/param"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -137,13 +137,13 @@ var logLevels = []struct {
 	number int
 	level  slog.Level
 }{
-	{name: "critical", number: 50, level: supervisor.LevelCritical},
+	{name: "critical", number: 50, level: activitylog.LevelCritical},
 	{name: "error", number: 40, level: slog.LevelError},
 	{name: "warn", number: 30, level: slog.LevelWarn},
 	{name: "info", number: 20, level: slog.LevelInfo},
 	{name: "debug", number: 10, level: slog.LevelDebug},
-	{name: "trace", number: 5, level: supervisor.LevelTrace},
-	{name: "blather", number: 3, level: supervisor.LevelBlather},
+	{name: "trace", number: 5, level: activitylog.LevelTrace},
+	{name: "blather", number: 3, level: activitylog.LevelBlather},
 }
 
 func levelNames() (names []string) {

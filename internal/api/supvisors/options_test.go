@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api/apitest"
-	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -14,21 +14,21 @@ func TestChangeLogLevel(t *testing.T) {
 	level := &slog.LevelVar{}
 	d := newNodeDaemon(t, func(d *apitest.Daemon) { d.Deps.Level = level })
 	for value, want := range map[any]slog.Level{
-		"critical": supervisor.LevelCritical,
+		"critical": activitylog.LevelCritical,
 		"error":    slog.LevelError,
 		"warn":     slog.LevelWarn,
 		"debug":    slog.LevelDebug,
-		"trace":    supervisor.LevelTrace,
-		"blather":  supervisor.LevelBlather,
+		"trace":    activitylog.LevelTrace,
+		"blather":  activitylog.LevelBlather,
 		"INFO":     slog.LevelInfo,
 		"Info":     slog.LevelInfo,
-		50:         supervisor.LevelCritical,
+		50:         activitylog.LevelCritical,
 		40:         slog.LevelError,
 		30:         slog.LevelWarn,
 		20:         slog.LevelInfo,
 		10:         slog.LevelDebug,
-		5:          supervisor.LevelTrace,
-		3:          supervisor.LevelBlather,
+		5:          activitylog.LevelTrace,
+		3:          activitylog.LevelBlather,
 	} {
 		d.Want(true, "supvisors.change_log_level", value)
 		if level.Level() != want {

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
@@ -47,7 +48,7 @@ type Deps struct {
 	Options    *cluster.Config
 	Owners     Owners
 	Supervisor *supervisor.Supervisor
-	Log        *supervisor.ActivityLog
+	Log        *activitylog.Log
 	// Level is the log level that supvisors.change_log_level changes.
 	Level *slog.LevelVar
 	// Statistics collects the resource usage of this node.

@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/frontend/restapi"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
+	"github.com/supvisors/supvisors/internal/supervisor/staticargs"
 )
 
 // init reserves the main thread for the main goroutine, which in the daemon only waits. The kernel prefers the
@@ -51,7 +52,7 @@ func runCommand(args []string, stdout, stderr io.Writer) int {
 	if len(args) > 1 && args[1] == control.Command {
 		return server.Main(stderr)
 	}
-	if len(args) > 1 && args[1] == static.Command {
+	if len(args) > 1 && args[1] == staticargs.Command {
 		return static.Main(args[2:], stdout, stderr)
 	}
 	if len(args) > 1 && commands[args[1]] != nil {

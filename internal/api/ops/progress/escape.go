@@ -2,22 +2,22 @@ package progress
 
 import (
 	"fmt"
-	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // EscapeControls keeps the output of a command from controlling the client's terminal. Tabs and line ends stay.
 func EscapeControls(text string) string {
-	var b strings.Builder
+	escaped := make([]byte, 0, len(text))
 	for _, r := range text {
 		switch {
 		case unicode.Is(unicode.Bidi_Control, r):
-			fmt.Fprintf(&b, `\u%04x`, r)
+			escaped = fmt.Appendf(escaped, `\u%04x`, r)
 		case unicode.IsControl(r) && r != '\t' && r != '\n':
-			fmt.Fprintf(&b, `\x%02x`, r)
+			escaped = fmt.Appendf(escaped, `\x%02x`, r)
 		default:
-			b.WriteRune(r)
+			escaped = utf8.AppendRune(escaped, r)
 		}
 	}
-	return b.String()
+	return string(escaped)
 }
