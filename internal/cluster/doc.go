@@ -60,4 +60,20 @@
 // replicas may be down (replica_budget.go), an extra replica serves during a replacement (replica_spare*.go), and a new
 // process must pass its checks before the next one stops (replica_gate.go). settings*.go replicate and store the
 // counts, stops and secrets. Only the files replica_*.go use the types program, layout, replica and replicaCopy.
+//
+// # The path of a replica
+//
+//  1. A section with the option replicas becomes a config.ReplicaTemplate, which the process manager publishes as an
+//     offer.
+//  2. Every node derives the layout in replicaScheduler.reviewProgram, so a new Master needs no handover.
+//  3. The Master picks a holder in replicaScheduler.chooseReplicaNode, and orders it to add the replica. When it sees a
+//     single holder, it orders the start. The holder does later restarts itself. A replica moves only after its holder
+//     has removed it, or is lost.
+//  4. A user's start, stop, restart or scale is a settings.Record. settingsStore.write publishes it, and the command
+//     ends when all running nodes have it on disk and it has taken effect.
+//
+// Only budget.check decides whether a RUNNING replica may stop. A command publishes a [StopClaim], waits for the
+// Master's [StopGrant], and withdraws the claim when the replica serves again. replicaScheduler.addSpare derives the
+// spare, and compareRanks decides which copy of a replica stays. Package apps/deploy/pages decides whether a new replica
+// works, and commands read the process.Gate that it publishes.
 package cluster

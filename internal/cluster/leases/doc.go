@@ -3,6 +3,10 @@
 // decisions, and this package connects it to the processes, the disk and the network. An exclusive replica is treated
 // the same way. Without either in the cluster, the package stays idle.
 //
+// The Raft log is in memory. Each node stores the last token, the lease.VoterSet and each process's lease.History. When
+// a renewal is overdue, the daemon stops the process. If it cannot, the watchdog in package supervisor/fence kills the
+// process tree. If both are dead, the kernel does so through a fence.Tripwire.
+//
 // Start reading at part.go, loop.go and claims.go. The other files cover these topics:
 //
 //   - ownership.go: which processes need a lease.

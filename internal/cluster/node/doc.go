@@ -11,6 +11,16 @@
 // running ([Node.Withdraw], [Node.Join]). No message from one membership is delivered in the next. Orders that
 // are in flight when a membership ends are rejected or abandoned.
 //
+// # Members, and whose state wins
+//
+// certs.Shared is the one stored list of members. Nodes exchange it in enroll.Manager.BeforeGossip, so a removed host
+// learns of its removal before an election. When a host joins, identity.Decide says which of its apps the cluster
+// adopts. The others go to package daemon/setaside, as do all tokens of a host that joins from outside the cluster.
+//
+// A node announces new abilities by cluster.CurrentProtocol. Its hlc.Clock stamps the users' commands. Where nodes
+// disagree, the later command wins. For roll-outs, package apps/rollout decides that, and package apps/deploy keeps the
+// version that has lost.
+//
 // # Files
 //
 //   - node.go defines Node, and driver.go its main loop. Start reading there.

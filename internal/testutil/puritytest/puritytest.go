@@ -23,6 +23,7 @@ type Exceptions map[string][]string
 var purePackages = []string{
 	"cmp", "encoding/base64", "encoding/binary", "encoding/json", "errors", "hash/fnv", "iter", "maps", "math",
 	"net/netip", "net/url", "path", "reflect", "regexp", "slices", "strconv", "strings", "unicode",
+	"unicode/utf8",
 }
 
 // pureNames lists the names that every core may use from other standard packages. None prints or reads the clock.

@@ -19,6 +19,17 @@ var levels = []struct {
 	{name: "the commands", folders: []string{"cli", "ctl", "supvisors", "supervisorctl", "examples"}},
 }
 
+// An upwardImport is an exception to the levels.
+type upwardImport struct{ from, to string }
+
+// upwardImports gives the reason for each exception. The list may only shrink.
+var upwardImports = map[upwardImport]string{
+	{from: "api/doctor", to: "apps/rollout"}: "The diagnosis of a deploy reads most of a roll-out, so a type of its own " +
+		"would be a copy. Package rollout is a pure core, and brings in nothing else of the apps.",
+}
+
+func isException(from, to string) bool { return upwardImports[upwardImport{from: from, to: to}] != "" }
+
 // findLevel returns the index of a package in levels, or -1.
 func findLevel(pkg string) int {
 	for i, level := range levels {
@@ -40,10 +51,19 @@ func TestImportsPointDown(t *testing.T) {
 			switch other := findLevel(imported); {
 			case other < 0:
 				t.Errorf("%s must not import %s, which is not part of the product", p.name, imported)
-			case other > own:
+			case other > own && !isException(p.name, imported):
 				t.Errorf("%s must not import %s: it belongs to %s, below %s",
 					p.name, imported, levels[own].name, levels[other].name)
 			}
+		}
+	}
+}
+
+func TestExceptionsAreNeeded(t *testing.T) {
+	product := listProduct(t)
+	for exception := range upwardImports {
+		if !slices.Contains(product[exception.from].imports, exception.to) {
+			t.Errorf("%s no longer imports %s: remove the exception", exception.from, exception.to)
 		}
 	}
 }

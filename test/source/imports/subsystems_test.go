@@ -13,22 +13,23 @@ var subsystems = map[string][]string{
 	"rest":     {"access/listener", "rpc"},
 	"examples": {"rpc"},
 
-	"process":           nil,
-	"config":            {"process", "rules"},
-	"config/lint":       {"config", "process", "supervisor", "rules"},
-	"supervisor":        {"access/listener", "config", "process"},
-	"cluster":           {"process", "rules"},
-	"cluster/node":      {"access/listener", "cluster", "process", "rpc", "rules"},
-	"cluster/discovery": {"cluster", "config", "process", "supervisor"},
-	"access/listener":   nil,
-	"access/login":      nil,
-	"access/auth":       {"access/listener", "config", "process", "rest", "rpc"},
-	"state":             nil,
-	"state/backup":      {"state", "supervisor"},
-	"state/history":     {"api/ops/progress", "process", "state", "supervisor"},
-	"api/ops/progress":  nil,
-	"api/ops":           {"api/ops/progress", "process", "rpc"},
-	"api/control":       {"api/ops", "process", "rpc"},
+	"process":               nil,
+	"config":                {"process", "rules"},
+	"config/lint":           {"config", "process", "supervisor", "rules"},
+	"supervisor":            {"access/listener", "config", "process", "supervisor/staticargs"},
+	"supervisor/staticargs": nil,
+	"cluster":               {"process", "rules"},
+	"cluster/node":          {"access/listener", "cluster", "process", "rpc", "rules"},
+	"cluster/discovery":     {"cluster", "config", "process", "supervisor"},
+	"access/listener":       nil,
+	"access/login":          nil,
+	"access/auth":           {"access/listener", "config", "process", "rest", "rpc"},
+	"state":                 nil,
+	"state/backup":          {"state", "supervisor"},
+	"state/history":         {"api/ops/progress", "process", "state", "supervisor"},
+	"api/ops/progress":      nil,
+	"api/ops":               {"api/ops/progress", "process", "rpc"},
+	"api/control":           {"api/ops", "process", "rpc"},
 	"api": {
 		"access/auth", "access/listener", "access/login", "api/control", "api/ops", "api/ops/progress", "cluster",
 		"cluster/discovery", "cluster/node", "config", "config/lint", "process", "rest", "rpc", "rules", "state",
@@ -40,11 +41,11 @@ var subsystems = map[string][]string{
 	"apps/runstream":        {"rpc"},
 	"apps/appdata/snapshot": nil,
 	"apps/appdata/survey":   nil,
-	"apps/ingress/route":    {"access/listener", "process"},
+	"apps/ingress/route":    {"process"},
 	"apps/ingress/acme":     {"apps/ingress/route", "process"},
 	"apps/ingress/control":  {"apps/ingress/route"},
-	"apps/ingress/proxy":    {"apps/ingress/route", "process"},
-	"apps/ingress/static":   {"process"},
+	"apps/ingress/proxy":    {"access/listener", "apps/ingress/route", "process"},
+	"apps/ingress/static":   {"process", "supervisor/staticargs"},
 	"apps/ingress/traffic":  {"apps/ingress/route", "process"},
 	"apps/ingress/server":   {"apps/ingress/control", "apps/ingress/proxy", "apps/ingress/route"},
 	"apps/ingress/launch": {
@@ -83,7 +84,7 @@ func TestSubsystems(t *testing.T) {
 		for _, imported := range p.imports {
 			other := findSubsystem(product[imported])
 			isAllowedLib := in(imported, "lib") && !slices.Contains(withoutLib, own)
-			if other != own && !isAllowedLib && !slices.Contains(allowed, other) {
+			if other != own && !isAllowedLib && !slices.Contains(allowed, other) && !isException(p.name, imported) {
 				t.Errorf("%s must not import %s", p.name, imported)
 			}
 		}
