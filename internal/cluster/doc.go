@@ -74,6 +74,6 @@
 //
 // Only budget.check decides whether a RUNNING replica may stop. A command publishes a [StopClaim], waits for the
 // Master's [StopGrant], and withdraws the claim when the replica serves again. replicaScheduler.addSpare derives the
-// spare, and compareRanks decides which copy of a replica stays. Package apps/deploy/pages decides whether a new replica
-// works, and commands read the process.Gate that it publishes.
+// spare, and compareRanks decides which copy of a replica stays. Package apps/deploy/pages decides whether a new
+// replica works, and commands read the process.Gate that it publishes.
 package cluster

@@ -42,7 +42,7 @@ func (a *adoption) restore(saved *savedReplicas) {
 	}
 }
 
-// setAppSummary stores the summary of the local node, without a move that the settings have followed already.
+// setAppSummary stores the summary of the local node. It clears the Move if the settings have already followed it.
 func (s *settingsStore) setAppSummary(summary identity.AppSummary) {
 	if summary.Move.ID == s.adoption.followedMove {
 		summary.Move = identity.Move{}
@@ -61,8 +61,8 @@ func (s *settingsStore) finishMove() {
 	}
 }
 
-// publishAppSummary sends a changed summary to the peers. It must run after reviewLineage, so that they see the end of
-// a contest only once a Master that has lost it has changed its lineage.
+// publishAppSummary sends a changed summary to the peers. It must run after reviewLineage, so that a Master that has
+// lost a contest changes its lineage before the peers see the end of that contest.
 func (s *settingsStore) publishAppSummary() {
 	if appSummaryOf(s.self).Move.ID != "" {
 		own := s.sideOf(s.self)

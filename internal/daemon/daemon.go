@@ -128,7 +128,7 @@ type daemonProcess struct {
 	earlyLogs []earlyLogLine
 	// exitStatus is the status that the process exits with.
 	exitStatus int
-	// newParts creates the parts for a new session.
+	// wiring creates the parts for a new session.
 	wiring  Wiring
 	sockets *supervisor.Sockets
 	// notify is nil if no service manager asked for sd_notify messages.

@@ -46,7 +46,8 @@ func Option[T any](a rpc.Args, name string) T {
 	return value.(T)
 }
 
-// OptionTexts returns an array in the options of a call. An element that is no string becomes "", which is no valid name.
+// OptionTexts returns an array in the options of a call. An element that is not a string becomes "", which is not a
+// valid name.
 func OptionTexts(a rpc.Args, name string) (texts []string) {
 	for _, value := range Option[[]any](a, name) {
 		texts = append(texts, Text(value))

@@ -29,7 +29,7 @@ type Deps struct {
 	ListProblems func(context.Context) doctor.List
 	// Running is the configuration with which the daemon started.
 	Running *config.Config
-	// ReadConfig parses the daemon's configuration if file is empty.
+	// ReadConfig parses a configuration file. An empty name selects the daemon's own file.
 	ReadConfig func(file string) (*config.Config, error)
 	// CatchUp returns a message while the programs wait for a roll-out that this node has missed, and "" otherwise.
 	CatchUp func() string

@@ -11,8 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
-// judges lists all that can reject the replicas that a roll-out starts, apart from the health of their processes.
-// Deploys, rollbacks and spares use the same list, and pages.Judge.JudgeStart applies the links and the pages to each
+// judges holds the checks, other than process health, that can reject the replicas that a roll-out starts. Deploys,
+// rollbacks and spares use the same checks, and pages.Judge.JudgeStart applies the link and page checks to each
 // single start. The zero value rejects nothing.
 type judges struct {
 	// links is nil unless the version is new.

@@ -250,7 +250,7 @@ func (d *driver) awaitReplicas(
 func (d *driver) awaitLocalStarts(ctx context.Context, r *rollout.Rollout) error {
 	timeout := assignTimeout
 	if slices.ContainsFunc(r.Replicas, func(c cluster.ReplicaChange) bool { return len(c.Incompatible) > 0 }) {
-		timeout = startTimeout // A rival may be slow to stop.
+		timeout = startTimeout // An incompatible program may be slow to stop.
 	}
 	return d.awaitReplicas(ctx, r, timeout, findUnstarted).err()
 }

@@ -32,8 +32,8 @@ func (s *uploadSlots) reserve(name string, by caller.Caller) (free func(), err e
 	return func() { s.holders.Delete(name) }, nil
 }
 
-// minUploadProgress is the number of bytes that an upload must deliver within each stallLimit. A client that sends a
-// byte now and then would otherwise keep the slot of its release for ever.
+// minUploadProgress is the number of bytes that an upload must deliver within each stallTimeout. A client that sends
+// a byte now and then would otherwise keep the slot of its release for ever.
 const minUploadProgress = 64 << 10
 
 var errUploadTooSlow = fmt.Errorf("the upload is too slow: less than %d KiB came in %v: use a faster connection",

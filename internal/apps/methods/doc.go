@@ -2,6 +2,6 @@
 // certificates. It checks the arguments and converts the results. Package deploy does the work, behind the interface
 // [Rollouts].
 //
-// The command passes the methods to the table of package api, so that the core does not import the roll-outs. Start
-// reading at [All].
+// Package cli/entrypoint passes the methods to the table of package api, so that api does not import this package.
+// Start reading at [All].
 package methods

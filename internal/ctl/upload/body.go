@@ -34,8 +34,8 @@ func isWorthRepacking(size archive.Size, maxBytes int64) bool {
 	return size.Bytes >= minBytes && size.Bytes+size.Bytes/100+int64(size.Files)*bytesPerHeader < maxBytes
 }
 
-// OpenBody returns the body for one attempt to send the upload, and adds the parameters that describe the body to query.
-// The caller must call closeBody after the request. Errors in packing the files have the type *PackError.
+// OpenBody returns the body for one attempt to send the upload, and adds the parameters that describe the body to
+// query. The caller must call closeBody after the request. Errors in packing the files have the type *PackError.
 //
 // A file or a stream that is sent as it is keeps its type, from which the caller can learn its size.
 func (u *Upload) OpenBody(

@@ -13,7 +13,7 @@ import (
 )
 
 // IgnoredPaths lists the topmost paths that an upload lacks only because Git ignores them. The app may need some of
-// them, such as its settings. The list is in the order of the folder's scan, and the name of a folder ends with a slash.
+// them, such as its settings. The list is in the order of the folder's scan, and folder names end with a slash.
 type IgnoredPaths []string
 
 // add records a path of the project in folder, unless it holds dependencies or build results.

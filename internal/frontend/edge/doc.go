@@ -2,5 +2,5 @@
 //
 // Package balena implements the device API, whose routes are in rest/device. Package horizon implements the agent API,
 // whose routes are in rest/agent. Neither uses the method table: they call the process manager and the cluster
-// directly. No package outside this folder has a field or a branch for them.
+// directly. Their options are in package config, and the event log of the agent API is in state/history/eventlog.
 package edge

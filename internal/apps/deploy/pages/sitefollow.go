@@ -16,8 +16,8 @@ import (
 // badPagePause is the pause between two requests for a page whose problem stands.
 const badPagePause = 2 * time.Second
 
-// FollowBadPages requests each page whose problem stands, and ends the problem when the page serves. No timer runs while
-// there is no such page.
+// FollowBadPages requests each page that has an open problem, and ends the problem when the page serves. No timer runs
+// while there is no such page.
 func (s SiteCheck) FollowBadPages(ctx context.Context) {
 	watch := s.deps.Scheduler.Watch(1)
 	defer watch.Close()

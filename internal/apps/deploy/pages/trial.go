@@ -68,7 +68,8 @@ func (t Trial) newCheck(ctx context.Context, spec *process.Spec, entry domain.En
 	return c
 }
 
-// IsInMaintenance reports whether the old version's latest front page and a new replica's show maintenance mode.
+// IsInMaintenance reports whether both the old version and a new replica show maintenance mode on their front pages.
+// For the old version, it uses the latest response.
 func (t Trial) IsInMaintenance(ctx context.Context, program process.Namespec) bool {
 	for _, p := range t.deps.Supervisor.Processes() {
 		isNew := programOf(p.Spec) == program && p.Spec.App.Version == t.rollout.To.Number

@@ -125,7 +125,8 @@ func (j Judge) Watch(ctx context.Context, failed <-chan struct{}) error {
 	return j.stepUntil(ctx, failed, false)
 }
 
-// Review returns the verdict on the requests that have ended. It waits for a second look if they call for one.
+// Review returns the verdict on the requests that have ended. If their results require a second check, Review
+// waits for it.
 func (j Judge) Review(ctx context.Context) error {
 	for _, w := range j.watches {
 		w.mu.Lock()

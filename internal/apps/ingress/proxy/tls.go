@@ -115,7 +115,8 @@ func newServerConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 }
 
-// HopTLSConfig returns the configuration for connections from peers, after their listener.HopByte. It follows the table.
+// HopTLSConfig returns the configuration for connections from peers, after their listener.HopByte. Each handshake
+// uses the current route table.
 func (p *Proxy) HopTLSConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
