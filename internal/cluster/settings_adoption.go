@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
-// LocalAppSummary tells the core which apps the node's roll-outs have, so that the settings of an app share its fate
-// when clusters meet. The driver sends it at the start, and after it has saved a change of the roll-outs.
+// LocalAppSummary lists the apps of the local node. When two clusters merge, the core uses it to keep or set aside the
+// settings of each app together with the app. The driver sends it at startup, and after saving a change of roll-outs.
 type LocalAppSummary struct{ AppSummary identity.AppSummary }
 
 func (LocalAppSummary) event() {}

@@ -54,7 +54,7 @@ func readPins(t *testing.T) map[format]map[pin]bool {
 		}
 		golden, err := os.ReadFile(filepath.Join(repository, file))
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // The file was deleted or moved, and Git has not been told yet.
+			continue // Git's index still lists a file whose removal is not staged.
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// NoticeableWait is how long a wait must last before users are told about it.
+// NoticeableWait is the minimum duration of a wait that a roll-out reports in its progress.
 const NoticeableWait = 2 * time.Second
 
 // Kind classifies a note. The values are stored and sent, so they must not change. Readers treat a value that they do
