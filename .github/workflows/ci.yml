@@ -66,7 +66,7 @@ jobs:
           cache-dependency-path: "**/go.sum"
       - run: go build -o bin/ ./supervisorctl
       - run: bin/supervisorctl version --client
-      - name: Write the app file of the first tutorial
+      - name: Write the app file of the guide "Deploy an app"
         run: |
           mkdir bin/shop
           echo "web: python3 -m http.server \$PORT" > bin/shop/Procfile

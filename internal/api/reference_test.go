@@ -36,14 +36,41 @@ Scripts for Supvisors and Supervisor work unchanged. This one asks [a node](rest
 
     python3 -c 'import xmlrpc.client as x; print(x.ServerProxy("http://127.0.0.1:9001").supvisors.getState())'
 
-This page lists the namespaces [supervisor](#supervisor), [supvisors](#supvisors) and [system](#system).
-The [ops methods](ops.md) have their own page. [Calling methods](calling-methods.md) explains the notation.
+A node serves each method over XML-RPC at /RPC2, and over [REST](rest.md). To get started, see
+[Python](../../start/python.md), [Go](../../start/go.md) or [curl](../../start/curl.md).
+
+| namespace | has |
+|---|---|
+| [supervisor](#supervisor) | the methods of Supervisor, for the node that receives the call |
+| [supvisors](#supvisors) | the methods of Supvisors, which only a node of a cluster has |
+| [system](#system) | introspection, and several calls in one request |
+| [ops](ops.md), on its own page | apps, replicas, roll-outs, nodes, tokens and diagnosis |
+
+You can pass the bare name of an app, such as "shop", to startProcess, stopProcess, start_process, stop_process and
+restart_process. The method then acts on all nodes, and returns only when it has finished, even if wait is false.
+
+## Notation
+
+Each method is described with the text that system.methodHelp returns.
+
+- **Arguments** are positional. You can omit optional arguments from the end, and any member of an argument named
+  options. An omitted value is false, 0 or empty, unless the text names a default.
+- The **role** is the lowest [role](../../cluster/access.md#roles) that may call the method.
+- In a **route**, {name} is a segment of the path, and {?wait} lists the fields of the query.
+- In a **result**, an instance is a node. A monotonic time is in seconds, and can only be compared with others from
+  the same node.
+- A **fault** has a code, and a text that begins with its name. A method that acts on many processes or nodes reports
+  their failures in its result instead, so check each element.
 `
 
 const opsIntroduction = `# The ops methods
 
 These methods manage apps, replicas, roll-outs, nodes and tokens, and diagnose problems. They are served over XML-RPC
-and [REST](rest.md), like the [other methods](xml-rpc.md). [Calling methods](calling-methods.md) explains the notation.
+and [REST](rest.md), like the other methods, and are described in the same [notation](xml-rpc.md#notation).
+
+Call ops.secret_set and ops.secret_import directly on a node, because ops.on and a separate REST gateway do not forward
+secrets. In XML-RPC, pass a value with control characters as base64. In REST, the body is the exact value or the dotenv
+file.
 `
 
 func TestReferencePage(t *testing.T) {

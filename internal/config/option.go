@@ -7,7 +7,7 @@ import (
 )
 
 // option defines one configuration option. The definition drives parsing, the sample configuration,
-// docs/reference/options/README.md, the suggestions of "supvisors check" and the option names that "supervisorctl plan" prints.
+// docs/reference/options.md, the suggestions of "supvisors check" and the option names that "supervisorctl plan" prints.
 // To add an option, add a newOption call to the table of its section.
 type option struct {
 	name string

@@ -45,7 +45,7 @@ func (r *Release) options(s *section) []option {
 			&r.Path, s.resolvePath).required(),
 		newOption("programs", "shop:*,worker",
 			"name patterns of the processes that a deploy restarts",
-			&r.Programs, parseNonEmptyNames).defaultingTo("the group with the name of the release"),
+			&r.Programs, parseNonEmptyNames).defaultingTo("the group with the name of this section"),
 		newOption("user", "www-data",
 			"the user that owns the files and runs the deploy commands",
 			&r.User, r.setUser).defaultingTo("the daemon's user"),

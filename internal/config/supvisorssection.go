@@ -161,7 +161,7 @@ func (v *Supvisors) extensionOptions(s *section) []option {
 			"the duration in seconds of the lease that lets a node run an exclusive process, "+
 				"or one with the partition_policy QUORUM",
 			&v.OwnershipLease, secondsParser(rangeParserWithUnit("ownership_lease", 2, 60, " (seconds)"))).
-			defaultingTo("15, or 5 while a member runs release 0.4 or earlier"),
+			defaultingTo("15, or less while a member runs an older release"),
 		newOption("node_timeout", "1",
 			"seconds of silence after which a node counts as lost",
 			&v.NodeTimeout, parseNodeTimeout).defaultingTo("about 10, or longer with inactivity_ticks"),

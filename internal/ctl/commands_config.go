@@ -18,7 +18,7 @@ var configurationTopic = topic{
 		{
 			name:            "apply",
 			completes:       argFile,
-			summary:         "roll out a folder of configuration files to all nodes",
+			summary:         "roll out a set, a folder of configuration files, to all nodes",
 			example:         "./conf --soak 1m",
 			flags:           applyFlags,
 			maxArgs:         1,
@@ -52,7 +52,7 @@ var configurationTopic = topic{
 		{
 			name:            "deploy",
 			completes:       argFile,
-			summary:         "roll out a new version of an app or a release to all nodes",
+			summary:         "roll out a new version of an app to all nodes",
 			example:         "./shop --wait 10m",
 			flags:           deployFlags,
 			maxArgs:         2,
@@ -66,7 +66,7 @@ var configurationTopic = topic{
 		{
 			name:            "rollback",
 			completes:       argRelease,
-			summary:         "roll back an app or a release to an earlier version",
+			summary:         "roll back an app to an earlier version",
 			example:         "shop",
 			flags:           rollbackFlags,
 			minArgs:         1,

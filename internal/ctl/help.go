@@ -79,7 +79,7 @@ func help(ctx context.Context, c *control, in *invocation) error {
 	case len(in.names) > 0:
 		c.explainCommand(in.names)
 	case console.ScreenOf(c.out) != nil:
-		fmt.Fprint(c.out, c.commands.dailyOverview()+dailyFooter)
+		fmt.Fprint(c.out, strings.TrimPrefix(c.commands.dailyOverview(), "\n")+dailyFooter)
 	default:
 		// Scripts parse these two lists in the format of Supervisor and Supvisors.
 		isCluster := c.hasSupvisors(ctx)

@@ -9,25 +9,43 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
-// dailyCommands are the commands that "help" lists on a terminal.
-var dailyCommands = []string{
-	"login", "init", "deploy", "rollback", "secret", "data", "scale", "run",
-	"apps", "nodes", "status", "logs", "why", "doctor",
-	"start", "stop", "restart", "update",
+// A route is a way to run programs, with the commands that its users need every day.
+type route struct {
+	// advice says when to choose the route. Its lines fit into listWidth.
+	advice   string
+	commands []string
+}
+
+// routes is what "help" shows on a terminal. The first route is the one that the README and the tutorial teach.
+var routes = []route{
+	{
+		advice: `Form a cluster with "supvisors cluster init" and "supvisors join". Give plain
+programs the option "replicas", and apply their folder. Add rules to that folder
+for start sequences, or if you come from Python Supvisors.`,
+		commands: []string{"apply", "apps", "nodes", "status", "logs", "why", "doctor", "stop", "start", "restart"},
+	},
+	{
+		advice:   "To ship your code too, deploy an app.",
+		commands: []string{"init", "deploy", "rollback", "data", "login"},
+	},
 }
 
 const dailyFooter = `
 "help COMMAND" explains a command. "help all" lists all other commands too, such
-as top, history, crashes, plan and upgrade.
+as update, scale, secret, history, drain and upgrade.
 `
 
-// dailyOverview lists the commands of daily use, each with its summary.
+// dailyOverview lists the routes, each with its advice and the summaries of its commands.
 func (t commandTable) dailyOverview() string {
-	daily := topic{title: "Daily use"}
-	for _, name := range dailyCommands {
-		daily.commands = append(daily.commands, *t.find(name))
+	var daily commandTable
+	for _, r := range routes {
+		group := topic{title: r.advice}
+		for _, name := range r.commands {
+			group.commands = append(group.commands, *t.find(name))
+		}
+		daily = append(daily, group)
 	}
-	return commandTable{daily}.overview()
+	return daily.overview()
 }
 
 // overview lists all commands by topic, each with its summary.

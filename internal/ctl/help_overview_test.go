@@ -22,6 +22,16 @@ func TestHelpOnTerminalFitsOneScreen(t *testing.T) {
 	}
 }
 
+func TestHelpLeadsWithTheRouteOfTheTutorial(t *testing.T) {
+	rest := runWith(t, "", "--help").out
+	for _, word := range []string{"cluster init", "replicas", "rules", "\n  apply ", "\n  apps ", "\n  deploy "} {
+		var isFound bool
+		if _, rest, isFound = strings.Cut(rest, word); !isFound {
+			t.Fatalf("the help lacks %q, or has it too early", word)
+		}
+	}
+}
+
 func TestHelpFlagListsLoginAndData(t *testing.T) {
 	if got := runWith(t, "", "--help").out; !strings.Contains(got, "\n  login ") || !strings.Contains(got, "\n  data ") {
 		t.Errorf("got %s", got)

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,76 +13,119 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/doctest"
 )
 
-// TestManualPages checks that the manual has a page for each command of supervisorctl and supvisors, and an index.
+// TestManualPages checks that the manual's page of commands matches the tables of supervisorctl and supvisors.
 func TestManualPages(t *testing.T) {
-	pages := map[string]string{"supervisorctl.md": clientPage(), "supvisors.md": daemonPage()}
-	var daily []string
-	for _, name := range dailyCommands {
-		daily = append(daily, fmt.Sprintf("[%[1]s](%[1]s.md)", name))
+	introduction, err := os.ReadFile("testdata/manual/introduction.md")
+	if err != nil {
+		t.Fatal(err)
 	}
-	var index strings.Builder
-	fmt.Fprintf(&index, indexIntroduction, strings.Join(daily, ",\n"))
-	addPage := func(name, summary, text string) {
-		file := strings.ReplaceAll(name, " ", "-") + ".md"
-		pages[file] = text
-		fmt.Fprintf(&index, "| [`%s`](%s) | %s |\n", name, file, summary)
-	}
-	const tableHead = "| command | does |\n|---|---|\n"
+	p := commandsPage{t: t, transcripts: readTranscripts(t)}
+	p.WriteString(strings.Replace(string(introduction), "{{index}}\n", commandIndex(), 1) + "\n")
+	p.addIntroduction("## supervisorctl",
+		"send a command to a daemon, or start an interactive shell if there is no command", clientExample)
+	p.addUsage("supervisorctl [FLAGS] [COMMAND [ARGUMENTS]]")
+	p.addFlags(ctlFlags)
 	for _, topic := range commands {
-		fmt.Fprintf(&index, "\n### %s\n\n%s", topic.title, tableHead)
+		fmt.Fprintf(&p, "## %s\n\n", topic.title)
 		for _, cmd := range topic.commands {
 			if cmd.summary != "" {
-				addPage(cmd.name, cmd.summary, clientCommandPage(t, &cmd))
+				p.addClientCommand(&cmd)
 			}
 		}
 	}
-	index.WriteString("\n## supvisors\n\nWithout a command, [supvisors](supvisors.md) runs the daemon.\n\n" + tableHead)
+	p.addIntroduction("## supvisors", "run the daemon, which takes the flags of `supervisord`", daemonExample)
+	p.addUsage("supvisors [FLAGS]")
+	p.addFlags(config.DaemonFlags())
 	for _, c := range subcommand.All {
-		addPage("supvisors "+c.Name, c.Summary, daemonCommandPage(c))
+		p.addDaemonCommand(c)
 	}
-	pages["README.md"] = index.String()
 	doctest.Folder{
-		Path:    "../../docs/reference/commands",
+		Path:    "../../docs/reference",
 		Command: "go test ./internal/ctl -run TestManualPages -update",
-		Pages:   pages,
+		Pages:   map[string]string{"commands.md": strings.TrimSuffix(p.String(), "\n")},
 	}.Check(t, *updateTranscripts)
 }
 
-const indexIntroduction = `# Commands
-
-Each command has a page with an example, its usage and its flags. [Conventions](conventions.md) has the rules that
-all commands share.
-
-## supervisorctl
-
-The [flags of supervisorctl](supervisorctl.md) choose the daemon and the login. The commands of daily use are
-%s.
-`
-
-// commandPage builds the Markdown page of a command.
-type commandPage struct{ strings.Builder }
-
-// addIntroduction adds a heading, the summary as a sentence, and the example.
-func (p *commandPage) addIntroduction(heading, summary, example string) {
-	fmt.Fprintf(p, "%s\n\n%s%s.\n\n```sh\n%s\n```\n\n", heading, strings.ToUpper(summary[:1]), summary[1:], example)
+// readTranscripts returns a call of each daily command with its output, by the name of the command.
+// TestDailyCommands in test/system/manual checks these transcripts on a real cluster.
+func readTranscripts(t *testing.T) map[string]string {
+	const path = "testdata/manual/daily-commands.md"
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	transcripts := map[string]string{}
+	for _, section := range strings.Split(string(text), "\n## ")[1:] {
+		name, transcript, _ := strings.Cut(section, "\n")
+		transcripts[name] = strings.TrimSpace(transcript)
+	}
+	for _, r := range routes {
+		for _, name := range r.commands {
+			if transcripts[name] == "" {
+				t.Errorf("%s lacks the daily command %s", path, name)
+			}
+		}
+	}
+	return transcripts
 }
 
-func (p *commandPage) addBlock(heading, text string) {
-	fmt.Fprintf(p, "%s\n\n```text\n%s\n```\n\n", heading, strings.TrimRight(text, "\n"))
+// commandIndex returns a table with a link to each command, by topic.
+func commandIndex() string {
+	var b strings.Builder
+	b.WriteString("| topic | commands |\n|---|---|\n")
+	for _, topic := range commands {
+		var links []string
+		for _, cmd := range topic.commands {
+			if cmd.summary != "" {
+				links = append(links, fmt.Sprintf("[%[1]s](#supervisorctl-%[1]s)", cmd.name))
+			}
+		}
+		fmt.Fprintf(&b, "| %s | %s |\n", topic.title, strings.Join(links, ", "))
+	}
+	var links []string
+	for _, c := range subcommand.All {
+		links = append(links, fmt.Sprintf("[%[1]s](#supvisors-%[1]s)", c.Name))
+	}
+	fmt.Fprintf(&b, "| Commands of `supvisors` | %s |\n", strings.Join(links, ", "))
+	return b.String()
 }
 
-func (p *commandPage) addFlags(heading string, flags []cmdline.Flag) {
-	fmt.Fprintf(p, "%s\n\n| flag | meaning |\n|---|---|\n", heading)
+// commandsPage builds the Markdown page of all commands.
+type commandsPage struct {
+	strings.Builder
+	t           *testing.T
+	transcripts map[string]string
+}
+
+// addSummary adds a heading, and the summary as a sentence.
+func (p *commandsPage) addSummary(heading, summary string) {
+	fmt.Fprintf(p, "%s\n\n%s%s.\n\n", heading, strings.ToUpper(summary[:1]), summary[1:])
+}
+
+// addIntroduction is like addSummary, and adds an example.
+func (p *commandsPage) addIntroduction(heading, summary, example string) {
+	p.addSummary(heading, summary)
+	fmt.Fprintf(p, "```sh\n%s\n```\n\n", example)
+}
+
+func (p *commandsPage) addUsage(text string) { p.addBlock("Usage:", text) }
+
+func (p *commandsPage) addBlock(label, text string) {
+	fmt.Fprintf(p, "%s\n\n```text\n%s\n```\n\n", label, strings.TrimRight(text, "\n"))
+}
+
+// addFlags adds a table of flags. It leaves out --help and --json, which the introduction explains once.
+func (p *commandsPage) addFlags(flags []cmdline.Flag) {
+	var rows strings.Builder
 	for line := range strings.Lines(strings.ReplaceAll(cmdline.FormatHelp(flags), "|", `\|`)) {
 		names, meaning, _ := strings.Cut(strings.TrimSpace(line), "  ")
-		fmt.Fprintf(p, "| `%s` | %s |\n", names, strings.ReplaceAll(strings.TrimSpace(meaning), "*", `\*`))
+		if names != "-h, --help" && names != "--json" {
+			fmt.Fprintf(&rows, "| `%s` | %s |\n", names, strings.ReplaceAll(strings.TrimSpace(meaning), "*", `\*`))
+		}
 	}
-	p.WriteString("\n")
-}
-
-// finish returns the page with its footer.
-func (p *commandPage) finish() string {
-	return p.String() + "See also [all commands](README.md) and their [conventions](conventions.md).\n"
+	if rows.Len() > 0 {
+		fmt.Fprintf(p, "| flag | meaning |\n|---|---|\n%s\n", &rows)
+	}
 }
 
 // These examples show the flags of the two executables themselves.
@@ -98,48 +142,35 @@ func TestExamplesOfExecutablesAreValid(t *testing.T) {
 	}
 }
 
-func clientPage() string {
-	var p commandPage
-	p.addIntroduction("# supervisorctl", "send a command to a daemon, or start an interactive shell if there is no command",
-		clientExample)
-	p.addBlock("## Usage", "supervisorctl [FLAGS] [COMMAND [ARGUMENTS]]")
-	p.addFlags("## Flags", ctlFlags)
-	return p.finish()
-}
-
-func daemonPage() string {
-	var p commandPage
-	p.addIntroduction("# supvisors", "run the daemon, which takes the flags of `supervisord`", daemonExample)
-	p.addBlock("## Usage", "supvisors [FLAGS]")
-	p.addFlags("## Flags", config.DaemonFlags())
-	return p.finish()
-}
-
-func clientCommandPage(t *testing.T, cmd *command) string {
+func (p *commandsPage) addClientCommand(cmd *command) {
 	usage := helpOf(cmd.name)
 	if correction := usageCorrections[cmd.name]; correction != nil {
 		usage = correction.Replace(usage)
 	}
 	if !strings.HasPrefix(usage, cmd.name) {
-		t.Errorf("help.txt has no usage of %s", cmd.name)
+		p.t.Errorf("help.txt has no usage of %s", cmd.name)
 	}
-	var p commandPage
-	p.addIntroduction("# supervisorctl "+cmd.name, cmd.summary, cmd.exampleLine())
-	p.addBlock("## Usage", formatUsage(usage))
+	heading := "### supervisorctl " + cmd.name
+	if transcript := p.transcripts[cmd.name]; transcript != "" {
+		p.addSummary(heading, cmd.summary)
+		p.WriteString(transcript + "\n\n")
+	} else {
+		p.addIntroduction(heading, cmd.summary, cmd.exampleLine())
+	}
+	p.addUsage(formatUsage(usage))
 	if explained := helpOf(cmd.name + " strategies"); explained != "" {
-		p.addBlock("## Strategies", formatUsage(explained))
+		p.addBlock("Strategies:", formatUsage(explained))
 	} else if cmd.strategies != nil {
-		fmt.Fprintf(&p, "The strategy is one of `%s`.\n\n", strings.Join(cmd.strategies, "`, `"))
+		fmt.Fprintf(p, "The strategy is one of `%s`.\n\n", strings.Join(cmd.strategies, "`, `"))
 	}
-	p.addFlags("## Flags", cmd.documentedFlags())
+	p.addFlags(cmd.documentedFlags())
 	for _, word := range cmd.verbs {
 		verb := cmd.findVerb(word)
-		p.addIntroduction("## "+verb.name, verb.summary, verb.exampleLine())
+		p.addIntroduction("#### supervisorctl "+verb.name, verb.summary, verb.exampleLine())
 		if len(verb.flags) > 0 {
-			p.addFlags("Flags:", verb.documentedFlags())
+			p.addFlags(verb.documentedFlags())
 		}
 	}
-	return p.finish()
 }
 
 // usageCorrections removes the mistakes that help.txt keeps in order to match the help of the Python Supvisors.
@@ -168,16 +199,14 @@ func formatUsage(section string) string {
 // exitStatusLine matches the beginning of a line that explains an exit status in the details of a command.
 var exitStatusLine = regexp.MustCompile(`(?m)^(\d) -- `)
 
-func daemonCommandPage(c *subcommand.Command) string {
-	var p commandPage
-	p.addIntroduction("# supvisors "+c.Name, c.Summary, c.Example)
-	p.addBlock("## Usage", "supvisors "+c.Synopsis())
+func (p *commandsPage) addDaemonCommand(c *subcommand.Command) {
+	p.addIntroduction("### supvisors "+c.Name, c.Summary, c.Example)
+	p.addUsage("supvisors " + c.Synopsis())
 	if c.Details != "" {
 		p.WriteString(exitStatusLine.ReplaceAllString(c.Details, "- $1: ") + "\n\n")
 	}
-	p.addFlags("## Flags", c.AllFlags())
+	p.addFlags(c.AllFlags())
 	if c.TakesDaemonFlags {
-		p.WriteString("The command also accepts the [flags of the daemon](supvisors.md).\n\n")
+		p.WriteString("The command also accepts the [flags of the daemon](#supvisors).\n\n")
 	}
-	return p.finish()
 }

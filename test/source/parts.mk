@@ -42,7 +42,7 @@ scripts:
 
 workflows:
 	$(ACTIONLINT)
-	sed -n '/^```yaml$$/,/^```$$/{/^```/!p;}' docs/apps/ci.md | $(ACTIONLINT) -
+	sed -n '/^```yaml$$/,/^```$$/{/^```/!p;}' docs/apps/deploys.md | $(ACTIONLINT) -
 
 format:
 	gofmt -w .

@@ -31,11 +31,7 @@ func (p clientPlatform) compile(root, folder string) error {
 
 // pack adds the client's files from the Linux tree to folder, and writes the archive to out.
 func (p clientPlatform) pack(out, folder, tree string, r release) error {
-	const commandPages = "docs/reference/commands"
-	if err := os.CopyFS(filepath.Join(folder, commandPages), os.DirFS(filepath.Join(tree, commandPages))); err != nil {
-		return err
-	}
-	files := []string{"LICENSE", "man/man1/supervisorctl.1"}
+	files := []string{"LICENSE", "docs/reference/commands.md", "man/man1/supervisorctl.1"}
 	for _, name := range completions {
 		files = append(files, "completion/"+name)
 	}

@@ -11,9 +11,9 @@ import (
 
 // TestClientArchives packs a text file in place of the client, because compiling for three systems takes minutes.
 func TestClientArchives(t *testing.T) {
-	const commandPage = "docs/reference/commands/deploy.md"
+	const commandPage = "docs/reference/commands.md"
 	tree, out := t.TempDir(), t.TempDir()
-	for _, name := range []string{"LICENSE", "docs/reference/commands/README.md", commandPage, "man/man1/supervisorctl.1",
+	for _, name := range []string{"LICENSE", commandPage, "man/man1/supervisorctl.1",
 		"completion/supervisorctl.bash", "completion/_supervisorctl", "completion/supervisorctl.fish"} {
 		if err := writeFile(filepath.Join(tree, name), nil); err != nil {
 			t.Fatal(err)
@@ -41,7 +41,7 @@ func TestClientArchives(t *testing.T) {
 	}
 	defer archive.Close()
 	if _, err := fs.Stat(archive, commandPage); err != nil {
-		t.Errorf("the zip file lacks a page that the list of commands links to: %v", err)
+		t.Errorf("the zip file lacks the page of commands: %v", err)
 	}
 	if got, err := fs.ReadFile(archive, "bin/client"); err != nil || string(got) != "windows-amd64" {
 		t.Errorf("the zip file has %q, %v", got, err)

@@ -91,10 +91,10 @@ func TestInside(t *testing.T) {
 	}
 	page := readPage(t)
 	enterCopy(t, os.Getenv("INSIDE"), map[string]string{
-		ours:                                  os.Getenv("OURS"),
-		debians:                               os.Getenv("DEBIANS"),
-		"/tutorial/docs/start/one-program.md": "../../docs/start/one-program.md",
-		"/tutorial/player":                    os.Getenv("PLAYER"),
+		ours:    os.Getenv("OURS"),
+		debians: os.Getenv("DEBIANS"),
+		"/tutorial/docs/programs/configuration.md": "../../docs/programs/configuration.md",
+		"/tutorial/player":                         os.Getenv("PLAYER"),
 	})
 	prepareApt(t)
 	for _, c := range []struct {
@@ -173,15 +173,17 @@ func checkFreshInstall(t *testing.T, page string) {
 	mustRun(t, "supervisorctl", "update")
 	wantRunning(t)
 	wantService(t)
-	t.Run("first tutorial beside the service", func(t *testing.T) {
+	t.Run("one program beside the service", func(t *testing.T) {
 		if _, err := exec.LookPath("ip"); err != nil {
 			t.Skip("needs ip: sudo apt-get install iproute2")
 		}
 		mustRun(t, "ip", "link", "set", "lo", "up")
-		playFirstTutorial(t, "/tutorial/player", "/tutorial", "/usr/bin")
+		playOneProgram(t, "/tutorial/player", "/tutorial", "/usr/bin")
 		wantRunning(t)
 	})
-	for _, title := range []string{"Hardening", "Without systemd", "Use supervisorctl without sudo", "Logs"} {
+	for _, title := range []string{
+		"Hardening", "Without systemd", "Use supervisorctl without sudo", "Rotate logs with logrotate",
+	} {
 		runSection(t, page, title)
 	}
 	for _, action := range []string{"status", "restart", "force-reload", "stop", "start"} {

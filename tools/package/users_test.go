@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// TestFirstSteps plays the first tutorial as an unprivileged user, once with the binaries from the
+// TestFirstSteps plays the first example of the manual as an unprivileged user, once with the binaries from the
 // archive and once with those from "go install". TestInstall does the same for the Debian package.
 func TestFirstSteps(t *testing.T) {
 	clone := filepath.Dir(filepath.Dir(mustMake(t)[0]))
@@ -37,7 +37,7 @@ func TestFirstSteps(t *testing.T) {
 		"go install": goInstall(t, clone, dir),
 	} {
 		t.Run(name, func(t *testing.T) {
-			playFirstTutorial(t, player, archive, bin) // The archive contains the manual.
+			playOneProgram(t, player, archive, bin) // The archive contains the manual.
 		})
 	}
 }
@@ -53,8 +53,8 @@ func buildPlayer(t *testing.T, dir string) string {
 	return player
 }
 
-// playFirstTutorial plays docs/start/one-program.md below root as an unprivileged user, with the programs in bin.
-func playFirstTutorial(t *testing.T, player, root, bin string) {
+// playOneProgram plays docs/programs/configuration.md below root as an unprivileged user, with the programs in bin.
+func playOneProgram(t *testing.T, player, root, bin string) {
 	t.Helper()
 	home := userDir(t)
 	play := exec.Command(player, "-test.v", "-test.run=^TestGettingStarted$")
@@ -129,18 +129,14 @@ func goInstall(t *testing.T, clone, dir string) string {
 	return bin
 }
 
-// readPage returns the installation page, followed by the reference of the packages.
+// readPage returns the installation page.
 func readPage(t *testing.T) string {
 	t.Helper()
-	var text []byte
-	for _, name := range []string{"start/install.md", "reference/packages.md"} {
-		page, err := os.ReadFile("../../docs/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text = append(text, page...)
+	page, err := os.ReadFile("../../docs/start/install.md")
+	if err != nil {
+		t.Fatal(err)
 	}
-	return string(text)
+	return string(page)
 }
 
 // sectionCommands returns the shell commands in one section of a page.

@@ -240,7 +240,7 @@ var checkTable = []struct {
 		},
 		{
 			Check: Deploy,
-			Meaning: "An app's last deploy or migration has failed, or a release's rollback. This warning does not " +
+			Meaning: "An app's last deploy or migration has failed, or the rollback of a code-only deploy. This warning does not " +
 				"change the exit status of `doctor`. Only a failed first deploy makes the app `down`.",
 			Remedy: "Correct the app and deploy again. A successful roll-out ends the warning.",
 
@@ -269,7 +269,7 @@ var checkTable = []struct {
 				"stop requests, ports " +
 				"overlap, `nodes` matches no node, a single replica could move away from its data, all replicas " +
 				"share one host, a replica has missed a version, a secret or a restart, a restart has halted with " +
-				"[changed secrets](replicas.md#changed-secrets), a surplus copy still serves, " +
+				"[changed secrets](../apps/secrets.md#change-a-secret-of-a-running-app), a surplus copy still serves, " +
 				"only one of several nodes has their section, or the cluster has logins but no secret.",
 			Remedy: "Correct the option or the node that the problem names. `rebalance APP` spreads replicas.",
 
@@ -289,11 +289,11 @@ var checkTable = []struct {
 			Meaning: "An app has a database outside its shared paths, data of it was set aside, " +
 				"or its data node is missing. " +
 				"Until a node has first heard from the data node, this is only a warning, for up to 2 minutes.",
-			Remedy: "Follow the hint. See [local data](../apps/local-data.md).",
+			Remedy: "Follow the hint. See [local data](../apps/data.md).",
 		},
 		{
 			Check: Page,
-			Meaning: "A front page has failed the [site check](rollouts.md#the-site-check) of a deploy, a rollback or " +
+			Meaning: "A front page has failed the [site check](../apps/deploys.md#the-site-check) of a deploy, a rollback or " +
 				"a restart, and has not served since.",
 			Remedy: "Read `logs NAME`. Remove the cause, deploy a corrected version, or roll back.",
 
@@ -409,7 +409,7 @@ var checkTable = []struct {
 		{
 			Check: Sequence,
 			Meaning: "A new or returning node stays CHECKED until a start or stop sequence has ended. This happens only " +
-				"while a node runs release 0.5 or older.",
+				"while a node runs an [older release](../cluster/upgrades.md).",
 			Remedy: "Wait for the process that the problem names, or stop it if it hangs.",
 
 			rank:          rankAbsentNode,
@@ -465,7 +465,7 @@ var checkTable = []struct {
 		{
 			Check: Rules,
 			Meaning: "The nodes have different rules, a process runs where its rules forbid it, or a rule is invalid, " +
-				"has no effect, or [cannot start or place](history.md#checks-of-rules) what it names.",
+				"has no effect, or [cannot start or place](../programs/rules.md#checks-of-rules) what it names.",
 			Remedy: "Correct the files on all nodes and run `reread_rules`, or correct the set and run `apply`. " +
 				"`stop` and then `start` move a process to an allowed node.",
 
@@ -484,7 +484,7 @@ var checkTable = []struct {
 			Meaning: "Clocks differ by more than 2 s, or a clock was ahead: jobs may have run early or twice, " +
 				"or a command is dated in the future.",
 			Remedy: "Synchronize the clocks with NTP. Check the results of the jobs, " +
-				"and after a [split](rollouts.md#after-a-network-split) the versions and secrets.",
+				"and after a [split](../apps/deploys.md#after-a-network-split) the versions and secrets.",
 
 			isClusterWide: true,
 		},

@@ -26,7 +26,7 @@ func deployMethods(r Rollouts) []rpc.Method {
 			Doc: "Start a rollback to an earlier version, or cancel a running deploy. " +
 				"If the earlier version fails, the nodes return to the version in use.",
 			Access: rpc.Act,
-			Params: append([]rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of an app or a release"}},
+			Params: append([]rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of an app or of a [release:NAME] section"}},
 				param.Options(append(rolloutMembers(0), number, force)...)...),
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {

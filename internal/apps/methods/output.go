@@ -13,11 +13,11 @@ import (
 func rolloutOutputMethod(r Rollouts) rpc.Method {
 	return rpc.Method{
 		Name: "ops.rollout_output",
-		Doc: "Wait as ops.rollout does, but also return when the commands of the release print more output. " +
-			"Only callers who may deploy the release get the output.",
+		Doc: "Wait as ops.rollout does, but also return when the commands of the version print more output. " +
+			"Only callers who may deploy that version get the output.",
 		Access: rpc.Read,
 		Params: param.Options(
-			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of the release"},
+			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of an app or of a [release:NAME] section"},
 			rpc.Param{
 				Name: "serial",
 				Kind: rpc.Int,

@@ -13,12 +13,12 @@ func releaseMethods(r Rollouts) []rpc.Method {
 		Name:    "back",
 		Kind:    rpc.Int,
 		Default: noRollback,
-		Doc:     "required: the number of a stored release, or 0 for the previous release",
+		Doc:     "required: the number of a stored version, or 0 for the previous version",
 	}
 	return []rpc.Method{
 		{
 			Name:   "ops.releases",
-			Doc:    "List the releases that the nodes store and use, and the results of their last roll-outs.",
+			Doc:    "List the versions that the nodes store and use, and the results of their last roll-outs.",
 			Access: rpc.Read,
 			Params: param.Options(rpc.Param{
 				Name: "names",
@@ -27,7 +27,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			}),
 			Result: rpc.Result{
 				Kind: rpc.Struct,
-				Doc:  "the releases (newest first), their roll-outs, and the differences between nodes",
+				Doc:  "the versions (newest first), their roll-outs, and the differences between nodes",
 				Type: ops.ReleaseStatus{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
@@ -40,8 +40,8 @@ func releaseMethods(r Rollouts) []rpc.Method {
 		},
 		{
 			Name: "ops.deploy",
-			Doc: "Start the roll-out of a stored release, or cancel a running roll-out. " +
-				"To upload a new release, use PUT /ops/releases/NAME.",
+			Doc: "Start the roll-out of a stored version, or cancel a running roll-out. " +
+				"To upload a new version, use PUT /ops/releases/NAME.",
 			Access: rpc.Act,
 			Params: append([]rpc.Param{{
 				Name: "release",

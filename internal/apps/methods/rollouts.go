@@ -92,7 +92,7 @@ func rolloutMethod(r Rollouts) rpc.Method {
 			Default: rollout.MainSet,
 			Doc:     "the name of the set",
 		},
-			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of a release or an app, in place of a set"},
+			rpc.Param{Name: "release", Kind: rpc.String, Doc: "an app or a [release:NAME] section, in place of a set"},
 			rpc.Param{
 				Name: "serial",
 				Kind: rpc.Int,

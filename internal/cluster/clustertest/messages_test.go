@@ -75,7 +75,7 @@ func TestBytesPerPair(t *testing.T) {
 	}
 }
 
-// BenchmarkMessages reports the counts in docs/development/benchmarks.md.
+// BenchmarkMessages reports the counts in contributing/benchmarks.md.
 func BenchmarkMessages(b *testing.B) {
 	for _, size := range []int{10, 30, 100} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {

@@ -3,7 +3,6 @@ package scaffold
 import (
 	"encoding/json"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,11 +11,9 @@ import (
 
 // TestRowsAreTestedOrSaySo compares the table with the rows that the slow tests expect in the output of init.
 func TestRowsAreTestedOrSaySo(t *testing.T) {
-	paths, err := filepath.Glob("../../../docs/apps/recipes/*.md")
-	must(t, err)
 	covered := map[string]bool{}
 	lists := regexp.MustCompile(`(?m)^(?:@project\("|Wrote supvisors.conf .*\(|  - The project also uses: )([^")\n]+)`)
-	for _, path := range append(paths, "../../../test/nightly/stacks/projects.py") {
+	for _, path := range []string{"../../../docs/apps/recipes.md", "../../../test/nightly/stacks/projects.py"} {
 		text, err := os.ReadFile(path)
 		must(t, err)
 		for _, match := range lists.FindAllStringSubmatch(string(text), -1) {

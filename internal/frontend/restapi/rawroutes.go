@@ -15,7 +15,7 @@ import (
 // describe the WebSocket of /ops/run.
 func rawRoutes(table *rpc.Table) []rest.RawRoute {
 	logs, _ := table.Lookup("ops.logs") // Every daemon has this method.
-	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "the name of the app or release"}
+	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "the name of an app or of a [release:NAME] section"}
 	const signatureDoc = "Return the hashes of the newest kept version, for the upload of a delta."
 	packed := rpc.Param{Name: ops.PackedParameter, Kind: rpc.Boolean, Doc: "supervisorctl packs the new version itself"}
 	upload := []rpc.Param{
@@ -63,7 +63,7 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 		},
 		{
 			Verb: http.MethodPut, Path: "/ops/releases/{name}", ID: "put_ops_releases",
-			Doc:    "Deploy an archive as a release.",
+			Doc:    "Deploy an archive as a new version.",
 			Params: upload, HasUpload: true,
 			Produces: []string{"text/plain", "application/json"},
 		},

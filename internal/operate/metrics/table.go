@@ -416,7 +416,7 @@ var table = [families]definition{
 		name:   "supvisors_rollout_version",
 		kind:   gauge,
 		labels: ofRollout,
-		help:   "Number of the app, set or release that this node uses, 0 for none.",
+		help:   "Number of the version that this node uses, 0 for none.",
 	},
 	rolloutState: {
 		name:   "supvisors_rollout_state",
@@ -429,7 +429,7 @@ var table = [families]definition{
 		name:   "supvisors_rollout_behind",
 		kind:   gauge,
 		labels: ofRollout,
-		help:   "Whether this node lacks the version of the app, set or release that the cluster uses.",
+		help:   "Whether this node lacks the version that the cluster uses.",
 	},
 
 	ingressRequests: {

@@ -321,7 +321,7 @@ def whole(*hosts: Host, seconds: float = PATIENCE) -> bool:
 
 
 def cluster(count: int = 3, disk_mb: int = 48) -> list[Host]:
-    """Boots hosts, and forms a cluster as docs/start/three-hosts.md describes."""
+    """Boots hosts, and forms a cluster as docs/start/first-app.md describes."""
     hosts = [Host(number, disk_mb).boot() for number in range(1, count + 1)]
     token = hosts[0].init()
     for host in hosts[1:]:

@@ -1,4 +1,4 @@
-"""The links on which a cluster with default settings must stay calm, as docs/cluster/network.md promises.
+"""The links on which a cluster with default settings must stay calm, as docs/cluster/failures.md promises.
 
 Usage: link_table.py ROW join|list follower|master SECONDS
 

@@ -1,4 +1,4 @@
-"""A DNS client of a few lines, for the tests of docs/cluster/discovery.md."""
+"""A DNS client of a few lines, for the tests of docs/programs/discovery.md."""
 
 import os
 import socket

@@ -7,13 +7,14 @@ import json
 import re
 import subprocess
 import sys
-from pathlib import Path
 from typing import NoReturn
 
 from example_apps import APPS, App, require
 from hosts import CLIENT, CONFIG_FILE, FOLDER, Host, right, wait, wrong
+from recipe_page import Page
 
-RECIPES = Path(__file__).resolve().parents[3] / "docs/apps/recipes"
+# RECIPES has the title of each app's section in docs/apps/recipes.md.
+RECIPES = {"django": "Django, Flask and FastAPI", "node": "Node", "ruby": "Ruby and Rails", "php": "PHP", "go": "Go"}
 
 # STEP matches a block of commands, and the output that may follow it.
 STEP = re.compile(r"^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?", re.M | re.S)
@@ -25,7 +26,7 @@ def follow_recipe(app: App, host: Host) -> None:
         supervisorctl() {{ {CLIENT} -c {CONFIG_FILE} "$@"; }}
         curl() {{ {require("curl")} --cacert {FOLDER}/certificate.pem --connect-to ::{host}: "$@"; }}
     """
-    for commands, shown in STEP.findall((RECIPES / f"{app.name}.md").read_text()):
+    for commands, shown in STEP.findall(Page("apps/recipes.md", RECIPES[app.name]).text):
         if "go build" in commands:  # The hosts have no compiler.
             subprocess.run(["sh", "-ec", commands.replace("go build", "${GO:-go} build")], cwd=app.folder, check=True)
             continue

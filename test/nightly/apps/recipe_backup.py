@@ -1,4 +1,4 @@
-"""Follows docs/apps/recipes/backup.md with restic, and with MinIO on another host.
+"""Follows "Nightly backups to S3" of docs/apps/recipes.md with restic, and with MinIO on another host.
 
 A failed save or upload must raise an alert and leave the bucket as it was. After the loss of the server, a blank one must
 get every row from before the last save.
@@ -16,7 +16,7 @@ from recipe_page import Page
 
 MINIO = require("/opt/supvisors-apps/bin/minio")
 STORAGE_URL = "http://n9:9000"
-PAGE = Page("apps/recipes/backup.md")
+PAGE = Page("apps/recipes.md", "Nightly backups to S3")
 
 SHOP = """[app:shop]
 shared=data/
@@ -107,7 +107,7 @@ def main() -> None:
     start_storage()
     server = Server(1)
     server.must("deploy shop --soak 1")
-    server.follow("## Deploy")
+    server.follow("### Deploy the backup job")
     for days in (15, 13):
         day = f"{datetime.now() - timedelta(days):%F %T}"
         server.must(f"run backup -- restic backup --tag shop --host former --time '{day}' save")
@@ -132,7 +132,7 @@ def main() -> None:
     server.off()
 
     blank = Server(2)
-    blank.follow("## Restore onto a blank server")
+    blank.follow("### Restore onto a blank server")
     if (missing := rows - blank.rows()) or not rows:
         wrong(f"the restore lacks {len(missing)} of {len(rows)} rows")
     blank.expect_export("last exported")

@@ -1,4 +1,4 @@
-"""Runs the steps of the workflow in docs/apps/ci.md on a host outside the cluster.
+"""Runs the steps of the workflow in docs/apps/deploys.md on a host outside the cluster.
 
 The job builds the client from this repository's last commit, with the dependencies from the module cache.
 """
@@ -75,18 +75,18 @@ class Runner:
 
 
 def main() -> None:
-    page = Page("apps/ci.md")
+    page = Page("apps/deploys.md", "Deploy from CI")
     (server,) = cluster(1)
     output_of("git", "init", "--quiet", "--initial-branch=main", PROJECT)
     commit("sleep 1001")
     server.must(f"deploy {PROJECT}")
-    created = server.must(shlex.join(shlex.split(page.block_after("## Give the pipeline a login"))[1:]))
+    created = server.must(shlex.join(shlex.split(page.block_after("### Give the pipeline a login"))[1:]))
     settings = {
         "secrets.SUPVISORS_LOGIN": re.findall(r"svc_\S+", created)[0],
         "secrets.SUPVISORS_REPOSITORY": f"file://{DOCS.parent}",
         "vars.SUPVISORS_COMMIT": output_of("git", "-c", "safe.directory=*", "rev-parse", "HEAD"),
     }
-    runner = Runner(page.block_after("## GitHub Actions"), settings)
+    runner = Runner(page.block_after("### GitHub Actions"), settings)
 
     commit("sleep 1002")
     output = runner.run_job().checked("the job")

@@ -1,4 +1,4 @@
-"""Follows docs/apps/recipes/databases.md on two hosts.
+"""Follows "PostgreSQL and Redis" of docs/apps/recipes.md on two hosts.
 
 Another app writes rows and keys from both hosts. They must survive a deploy, a restart, a move and a restore, and no
 second server may run meanwhile.
@@ -43,7 +43,7 @@ class Databases:
     """The recipe's apps on a cluster, and the notes that they must have."""
 
     def __init__(self) -> None:
-        self.page = Page("apps/recipes/databases.md")
+        self.page = Page("apps/recipes.md", "PostgreSQL and Redis")
         programs = Path(require("/usr/lib/postgresql/*/bin/initdb")).parent
         self.page.text = self.page.text.replace("/usr/lib/postgresql/15/bin", str(programs))
         require("redis-server")
@@ -63,7 +63,7 @@ class Databases:
     def install(self) -> None:
         self.page.write_files(FOLDER, *(f"{app}/{file}" for app in APPS for file in ("supvisors.conf", "start")))
         self.page.write_files(FOLDER, "db-proxy/supvisors.conf", "db-proxy/haproxy.tmpl")
-        self.follow(self.page.block_after("## Deploy"))
+        self.follow(self.page.block_after("### Deploy the databases"))
         Path(FOLDER, "shop").mkdir()
         Path(FOLDER, "shop/supvisors.conf").write_text(SHOP)
         self.first.must("deploy shop --soak 0")
@@ -108,7 +108,7 @@ class Databases:
 
     def change_passwords(self) -> None:
         """Sets new secrets as the page does. They apply from the next restart."""
-        commands = self.page.block_after("## Deploy")
+        commands = self.page.block_after("### Deploy the databases")
         self.follow(commands[: commands.index("supervisorctl deploy")])
 
     def restart_with_client(self) -> None:
@@ -156,7 +156,7 @@ def main() -> None:
         databases.move(app)
     databases.check("move")
 
-    databases.follow(databases.page.block_after("## Back up"))
+    databases.follow(databases.page.block_after("### Back up the databases"))
     saved = list(databases.notes)
     if saved[-1] not in Path(FOLDER, "shop.sql").read_text():
         wrong("the dump lacks the last row")

@@ -1,4 +1,4 @@
-"""Runs docs/apps/recipes/wildcard.md with lego, on a host without a route to the Internet.
+"""Runs "A wildcard certificate" of docs/apps/recipes.md with lego, on a host without a route to the Internet.
 
 Pebble is the authority, and checks the challenge at its own DNS server, which stands in for the reader's provider.
 """
@@ -76,7 +76,7 @@ def edit(name: str, old: str, new: str) -> None:
 def main() -> None:
     usage = subprocess.check_output([require("lego"), "run", "--help"], text=True)
     no_propagation_check = "--dns.propagation.wait 1s" if "--dns.propagation.wait" in usage else "--dns.disable-cp"
-    page = Page("apps/recipes/wildcard.md")
+    page = Page("apps/recipes.md", "A wildcard certificate")
     hosts.CONFIG += "[ingress]\nacme=none\n"
     sh("mount -n -t tmpfs -o mode=755 tmpfs /usr/local/sbin")
     shutil.copy(CLIENT, "/usr/local/sbin/supervisorctl")
@@ -85,7 +85,7 @@ def main() -> None:
 
     Path(FOLDER, "shop").mkdir()
     Path(FOLDER, "shop/app.py").write_text(SERVER)
-    shop, with_wildcard = Path(FOLDER, "shop/supvisors.conf"), page.block_after("## Add the wildcard")
+    shop, with_wildcard = Path(FOLDER, "shop/supvisors.conf"), page.block_after("### Add the wildcard")
     shop.write_text(with_wildcard.replace(", *.example.com", ""))
     host.roll_out("deploy shop --soak 0")
 
@@ -97,7 +97,7 @@ def main() -> None:
     host.must("secret set shop-cert EXEC_PATH", str(hook))
     host.must("secret set shop-cert LEGO_CA_CERTIFICATES", f"{FOLDER}/pebble.crt")
     client = f'supervisorctl() {{ command supervisorctl -c {hosts.CONFIG_FILE} "$@"; }}\n'
-    commands = page.block_after("## Get the first certificate")
+    commands = page.block_after("### Get the first certificate")
     host.run("sh", "-ec", client + commands, stdin="right", limit=300).checked("the first certificate")
     shop.write_text(with_wildcard)
     host.roll_out("deploy shop --soak 1")

@@ -12,7 +12,7 @@ from link_lab import Lab
 from probes import events, live
 from slow_links import Link
 
-# docs/cluster/network.md recommends the quick options for a LAN.
+# docs/cluster/failures.md recommends the quick options for a LAN.
 OPTIONS = {"default": "", "quick": "node_timeout=1\nownership_lease=5\n"}
 
 SETTLING_SECONDS = 20

@@ -1,4 +1,4 @@
-"""The known improvements, by their subject in docs/reference/differences.md.
+"""The known improvements, by their subject in docs/migrate/differences.md.
 
 A rule gets a process whose events differ, and reports whether its improvement explains that difference. A rule must
 decide by the story and the outcomes, and never by the seed.

@@ -31,7 +31,7 @@ def _format_rules(element: object) -> str:
 
 def format_summary(verdicts: list[Verdict]) -> str:
     stories = Counter(subject for verdict in verdicts for subject in verdict.improvements)
-    lines = ["Stories with each improvement of docs/reference/differences.md:"]
+    lines = ["Stories with each improvement of docs/migrate/differences.md:"]
     lines += [f"{stories[subject]:6} {subject}" for subject in IMPROVEMENTS]
     lines.append("Steps, counted for each application:")
     lines += [f"{sum(verdict.results[result] for verdict in verdicts):6} {result.value}" for result in Result]

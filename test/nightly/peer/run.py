@@ -80,10 +80,10 @@ def check_story(seed: int, original: Daemon, ours: Daemon) -> Verdict | None:
 
 def main() -> int:
     arguments = parse_arguments()
-    page = (ROOT / "docs/reference/differences.md").read_text()
+    page = (ROOT / "docs/migrate/differences.md").read_text()
     for subject in IMPROVEMENTS:
         if f"\n| {subject} |" not in page:
-            sys.exit(f'docs/reference/differences.md has no row "{subject}". Add the row, or change improvements.py.')
+            sys.exit(f'docs/migrate/differences.md has no row "{subject}". Add the row, or change improvements.py.')
     if reason := find_skip_reason():
         print(f"Skipping the comparison with Python Supvisors: {reason}")
         return 0

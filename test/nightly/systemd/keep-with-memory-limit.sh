@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# leftovers=keep with KillMode=process, as docs/reference/recovery.md recommends, and a program with memory_max. The daemon is
+# leftovers=keep with KillMode=process, as docs/cluster/backups.md recommends, and a program with memory_max. The daemon is
 # killed. The next one should start and look after one copy of the program. Where systemd cannot do that, the user
 # should be warned before.
 mkdir -p /etc/systemd/system/supervisor.service.d

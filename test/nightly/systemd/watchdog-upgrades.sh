@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The daemon is upgraded in place three times within a minute. It and its programs should run on, as docs/operate/upgrades.md
+# The daemon is upgraded in place three times within a minute. It and its programs should run on, as docs/cluster/upgrades.md
 # promises.
 conf <<C
 [program:web]

@@ -2,7 +2,7 @@ package e2e
 
 import "github.com/supvisors/supvisors/rpc"
 
-// methodRule says which callers may use a method. It repeats the rules of docs/access/roles.md on purpose, so that a
+// methodRule says which callers may use a method. It repeats the rules of docs/cluster/access.md on purpose, so that a
 // change in the daemon needs a decision here.
 type methodRule struct {
 	role rpc.Access

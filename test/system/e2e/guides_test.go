@@ -14,11 +14,36 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-// guides lists the guides for clients. Each uses the demo up to securedHeading, and then the cluster of
-// docs/start/three-hosts.md.
-var guides = []string{"start/python.md", "start/curl.md", "operate/monitoring.md"}
+// guide describes a page for clients. Its first part uses the demo, and its second part uses the three hosts of
+// docs/start/first-app.md.
+type guide struct {
+	page string
+	// demoHeading begins the first part. If it is empty, the part begins at the top of the page.
+	demoHeading string
+	// securedHeading begins the second part, which lasts until the end of the page.
+	securedHeading string
+}
 
-const securedHeading = "\n## A secured cluster\n"
+var guides = []guide{
+	{page: "start/python.md", securedHeading: "\n## A secured cluster\n"},
+	{page: "start/curl.md", securedHeading: "\n## A secured cluster\n"},
+	{
+		page:           "operate/monitoring.md",
+		demoHeading:    "\n## Read the metrics\n",
+		securedHeading: "\n## Scrape a secured cluster\n",
+	},
+}
+
+// readParts returns the two parts of the guide.
+func (g guide) readParts(t *testing.T) (withDemo, secured string) {
+	t.Helper()
+	before, secured := splitPage(t, g.page, g.securedHeading)
+	_, withDemo, found := strings.Cut(before, g.demoHeading)
+	if !found {
+		t.Fatalf("%s lacks the heading %q", g.page, g.demoHeading)
+	}
+	return withDemo, secured
+}
 
 // splitPage returns the parts of a page of the manual before and after a heading.
 func splitPage(t *testing.T, name, heading string) (before, after string) {
@@ -101,8 +126,8 @@ func TestGuidesWithDemo(t *testing.T) {
 	laptop.background("demo -bin " + binaries + " >demo.out 2>&1")
 	laptop.await("cat demo.out; grep -q 'Ctrl-C ends' demo.out")
 	laptop.await("supervisorctl -c examples/quickstart/node2.conf sstatus | grep -c RUNNING | grep -x 8")
-	for _, name := range guides {
-		text, _ := splitPage(t, name, securedHeading)
+	for _, g := range guides {
+		text, _ := g.readParts(t)
 		laptop.playGuide(text)
 	}
 	text, _ := splitPage(t, "start/go.md", "\n## Write a program\n")
@@ -125,7 +150,7 @@ func newMachineBehindNAT(t *testing.T, router machine) machine {
 	return m
 }
 
-// TestGuidesWithSecuredCluster plays the rest of each guide with the cluster of docs/start/three-hosts.md, on a laptop
+// TestGuidesWithSecuredCluster plays the rest of each guide with the cluster of docs/start/first-app.md, on a laptop
 // that reaches the hosts only by public addresses, as in a cloud.
 func TestGuidesWithSecuredCluster(t *testing.T) {
 	t.Parallel()
@@ -150,8 +175,8 @@ func TestGuidesWithSecuredCluster(t *testing.T) {
 	outside.sh("%s --address 203.0.113.1:9001", logIn)
 	outside.sh(`login=$(supervisorctl token create ci --role operate --programs 'shop:*' --login)
 		XDG_CONFIG_HOME=$PWD/pipeline SUPVISORS_LOGIN=$login supervisorctl status`)
-	for _, name := range guides {
-		_, text := splitPage(t, name, securedHeading)
+	for _, g := range guides {
+		_, text := g.readParts(t)
 		// The machines have no SSH server.
 		outside.playGuide(strings.ReplaceAll(text, "ssh 203.0.113.1 sudo", strings.Join(host1.Wrapper, " ")))
 	}

@@ -120,21 +120,41 @@ func (v visitor) ask(t *testing.T, verb, url, kind, body string) (status int, te
 	return resp.StatusCode, string(data)
 }
 
-// configurationsIn returns the configurations of the daemon and of nginx in a part of docs/access/single-sign-on.md.
+// readAccessPage returns the page of the manual that has the configurations for reverse proxies.
+func readAccessPage(t *testing.T) string {
+	t.Helper()
+	page, err := os.ReadFile("../../../docs/cluster/access.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(page)
+}
+
+// textUnderHeading returns the text between a heading of a page and the next heading of any level.
+func textUnderHeading(t *testing.T, page, heading string) string {
+	t.Helper()
+	_, text, found := strings.Cut(page, "## "+heading+"\n")
+	if !found {
+		t.Fatalf("the page has no section %q", heading)
+	}
+	text, _, _ = strings.Cut(text, "\n##")
+	return text
+}
+
+// configurationsIn returns the configurations of the daemon and of nginx in a part of docs/cluster/access.md.
 func configurationsIn(text string) []string {
 	return regexp.MustCompile("(?m)^```ini\n(?:.+\n)+|(?:(?:^    .*\n)+\n?)+").FindAllString(text, -1)
 }
 
-// The configurations of docs/access/single-sign-on.md do what it says.
+// The configurations of docs/cluster/access.md do what it says.
 func TestProxyAsPrinted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page, err := os.ReadFile("../../../docs/access/single-sign-on.md")
-	if err != nil {
-		t.Fatal(err)
+	page := readAccessPage(t)
+	var blocks []string
+	for _, heading := range []string{"Reverse proxy", "At the root of a site", "Under a path prefix"} {
+		blocks = append(blocks, configurationsIn(textUnderHeading(t, page, heading))...)
 	}
-	plain, _, _ := strings.Cut(string(page), singleSignOnHeading)
-	blocks := configurationsIn(plain)
 	if len(blocks) != 3 {
 		t.Fatalf("%d configurations are printed", len(blocks))
 	}

@@ -22,28 +22,19 @@ const (
 	proxiedApp     = "[app:shop]\npath=@DIR@/shop\nuser=root\n[program:web]\ncommand=cat\nreplicas=0\n"
 )
 
-// TestClientThroughRecipes runs every kind of command through each configuration of docs/access/single-sign-on.md.
+// TestClientThroughRecipes runs every kind of command through each configuration of docs/cluster/access.md.
 func TestClientThroughRecipes(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page, err := os.ReadFile("../../../docs/access/single-sign-on.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocksUnder := func(heading string) []string {
-		_, section, ok := strings.Cut(string(page), "\n## "+heading+"\n")
-		if !ok {
-			t.Fatalf("the page has no section %q", heading)
-		}
-		return configurationsIn(section)
-	}
+	page := readAccessPage(t)
+	blocksUnder := func(heading string) []string { return configurationsIn(textUnderHeading(t, page, heading)) }
 	signOn, listenTLS := blocksUnder("Single sign-on"), blocksUnder("TLS and supervisorctl")[0]
 	recipes := map[string]struct{ server, prefix, section string }{
 		"root":    {server: blocksUnder("At the root of a site")[0]},
 		"prefix":  {server: blocksUnder("Under a path prefix")[0], prefix: "/node1"},
 		"sign-on": {server: signOn[1], section: signOn[0]},
 	}
-	if n := strings.Count(string(page), "server {"); n != len(recipes) {
+	if n := strings.Count(page, "server {"); n != len(recipes) {
 		t.Fatalf("the page has %d recipes, and the test knows %d", n, len(recipes))
 	}
 	binary := buildOneOffClient(t)

@@ -3,7 +3,6 @@ package e2e
 import (
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,8 +10,6 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
-
-const singleSignOnHeading = "\n## Single sign-on\n"
 
 // serveIdentity responds like oauth2-proxy and Authelia. The cookie "group" stands for the session of a member.
 func serveIdentity(w http.ResponseWriter, r *http.Request) {
@@ -32,15 +29,11 @@ func serveIdentity(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestSingleSignOnAsPrinted runs both recipes of docs/access/single-sign-on.md, on a daemon that gets the section by reread.
+// TestSingleSignOnAsPrinted runs both recipes of docs/cluster/access.md, on a daemon that gets the section by reread.
 func TestSingleSignOnAsPrinted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page, err := os.ReadFile("../../../docs/access/single-sign-on.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(page), singleSignOnHeading)
+	section := textUnderHeading(t, readAccessPage(t), "Single sign-on")
 	blocks := configurationsIn(section)
 	authelia := blocks[1]
 	for _, row := range regexp.MustCompile("\\| `(.+)` \\| `(.+)` \\|").FindAllStringSubmatch(section, -1) {

@@ -280,7 +280,7 @@ func TestStateOnAVolume(t *testing.T) {
 	}
 }
 
-// TestBackup saves the state of a running node as docs/operate/backups.md says, loses it, and starts on the backup.
+// TestBackup saves the state of a running node as docs/cluster/backups.md says, loses it, and starts on the backup.
 func TestBackup(t *testing.T) {
 	t.Parallel()
 	n := newKeeper(t, "@DIR@/run")

@@ -147,29 +147,40 @@ func matchesShown(output, shown string) bool {
 	return regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(shown), "…", ".*") + "$").MatchString(output)
 }
 
-// playFirstApp plays docs/start/first-app.md. A self-signed certificate stands in for the public authority.
+// firstAppSections returns the part of docs/start/first-app.md that begins with the section first, and ends before
+// the section end.
+func firstAppSections(t *testing.T, first, end string) string {
+	t.Helper()
+	_, rest := splitPage(t, "start/first-app.md", "\n## "+first+"\n")
+	text, _, found := strings.Cut(rest, "\n## "+end+"\n")
+	if !found {
+		t.Fatalf("start/first-app.md lacks the section %q after %q", end, first)
+	}
+	return text
+}
+
+// playFirstApp plays the sections of docs/start/first-app.md that use one server. A self-signed certificate stands in
+// for the public authority.
 func playFirstApp(t *testing.T, machines map[string]machine) {
 	t.Helper()
-	setup, deploy := splitPage(t, "start/first-app.md", "\n## Deploy\n")
-	playTutorial(t, setup, machines)
+	playTutorial(t, firstAppSections(t, "Set up the server", "Deploy"), machines)
 	laptop := machines["laptop"]
 	laptop.sh(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout shop.key -out shop.crt \
 			-subj /CN=shop.example.com -addext subjectAltName=DNS:shop.example.com
 		cat shop.key shop.crt | supervisorctl secret set shop SUPVISORS_CERTIFICATE`)
 	laptop.Env = append(laptop.Env, "CURL_CA_BUNDLE="+laptop.Path("shop.crt"))
-	playTutorial(t, deploy, machines)
+	playTutorial(t, firstAppSections(t, "Deploy", "Add two hosts"), machines)
 }
 
-// playThreeHosts plays docs/start/three-hosts.md after playFirstApp, up to the loss of a host.
+// playThreeHosts continues docs/start/first-app.md after playFirstApp, up to the loss of a host.
 func playThreeHosts(t *testing.T, machines map[string]machine) {
 	t.Helper()
-	text, _ := splitPage(t, "start/three-hosts.md", "\n## Lose a host\n")
-	playTutorial(t, text, machines)
+	playTutorial(t, firstAppSections(t, "Add two hosts", "Lose a host"), machines)
 }
 
 var tutorialHosts = []string{"host1", "host2", "host3"}
 
-// newTutorialMachines returns the laptop and the empty hosts of docs/start/three-hosts.md, which share a network.
+// newTutorialMachines returns the laptop and the empty hosts of docs/start/first-app.md, which share a network.
 func newTutorialMachines(t *testing.T) map[string]machine {
 	t.Helper()
 	binaries := daemontest.NewHost(t).Dir
@@ -233,7 +244,7 @@ func TestReadmePrograms(t *testing.T) {
 	machines["host3"].await("supervisorctl sstatus | grep -c 'worker.*RUNNING' | grep -x 2")
 }
 
-// TestReadmeApp deploys the README's app file to the server of the first tutorial, and rolls it back.
+// TestReadmeApp deploys the README's app file to the server of docs/start/first-app.md, and rolls it back.
 func TestReadmeApp(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "openssl", "/usr/bin/gunicorn")
@@ -262,8 +273,8 @@ func TestExampleOnThreeHosts(t *testing.T) {
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "/usr/bin/gunicorn", nginx)
 	machines := newTutorialMachines(t)
 	laptop := machines["laptop"]
-	create, _ := splitPage(t, "start/first-app.md", "\n## Deploy\n")
-	join, _ := splitPage(t, "start/three-hosts.md", "\n## Run three replicas\n")
+	create := firstAppSections(t, "Set up the server", "Deploy")
+	join := firstAppSections(t, "Add two hosts", "Run three replicas")
 	playTutorial(t, create+join, machines)
 
 	for _, folder := range []string{"shop", "nginx"} {

@@ -10,7 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
-// TestTroubles makes the troubles of docs/operate/incidents/does-not-start.md, except for a host without memory, and expects the messages of that page.
+// TestTroubles makes the troubles of docs/operate/troubleshooting.md, except for a host without memory, and expects the
+// messages of that page.
 func TestTroubles(t *testing.T) {
 	t.Parallel()
 	if os.Getuid() != 0 {

@@ -17,6 +17,24 @@ func TestClusterTutorial(t *testing.T) {
 	s := story.OpenPage(t, "../../../docs/start/cluster.md")
 	s.NotRoot(t)
 	for _, title := range []string{
+		"Start three daemons", "Form the cluster", "Run two replicas", "Lose a node", "Bring the node back",
+		"Start programs in order",
+	} {
+		s.Play(t, title)
+	}
+	if out, err := s.Run("supervisorctl -c node3.conf doctor"); err != nil {
+		t.Errorf("doctor objects to the tutorial's programs and rules: %v\n%s", err, out)
+	}
+	s.Play(t, "Stop the cluster")
+	s.End(t)
+}
+
+// TestListedCluster plays the cluster with supvisors_list of docs/migrate/python-supvisors.md as an ordinary user.
+func TestListedCluster(t *testing.T) {
+	t.Parallel()
+	s := story.OpenPage(t, "../../../docs/migrate/python-supvisors.md")
+	s.NotRoot(t)
+	for _, title := range []string{
 		"Describe the programs", "Write the rules", "Start the nodes", "Watch the start sequence",
 	} {
 		s.Play(t, title)
@@ -82,20 +100,16 @@ func createCluster(t *testing.T, hosts []host) {
 	}
 }
 
-// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/cluster/xml-rules.md on three
+// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/programs/rules.md on three
 // hosts, and then simulates the loss of the first host.
 func TestCluster(t *testing.T) {
 	s := story.OpenPage(t, "../../../docs/cluster/nodes.md")
 	defer s.KillAll()
 	hosts := installHosts(t, s)
 	createCluster(t, hosts)
-	ruleSteps := blocks(manual(t)["../../../docs/cluster/xml-rules.md"], "sh")
-	for _, h := range hosts {
-		h.do(t, ruleSteps[0])
-	}
-	for _, h := range hosts {
-		h.do(t, ruleSteps[1])
-	}
+	ruleSteps := blocks(manual(t)["../../../docs/programs/rules.md"], "sh")
+	hosts[0].do(t, ruleSteps[0])
+	hosts[0].do(t, ruleSteps[1])
 	last := hosts[2]
 	s.Await(t, "web runs on the first host, as the page shows", func() bool {
 		return strings.Contains(last.do(t, "supervisorctl sstatus || true"), ":"+hosts[0].port+"'")

@@ -7,12 +7,13 @@ import (
 	"github.com/supvisors/supvisors/test/system/story"
 )
 
-// TestDataProcedures plays docs/operate/app-data.md with the sticky app of docs/apps/local-data.md.
+// TestDataProcedures plays docs/apps/data.md with the sticky app that the page shows.
 func TestDataProcedures(t *testing.T) {
 	t.Parallel()
-	s := story.OpenPage(t, "../../../docs/operate/app-data.md")
+	const page = "../../../docs/apps/data.md"
+	s := story.OpenPage(t, page)
 	defer s.KillAll()
-	appFile := blocks(manual(t)["../../../docs/apps/local-data.md"], "ini")[0]
+	appFile := blocks(manual(t)[page], "ini")[0]
 	write(t, s.Path("shop/supvisors.conf"),
 		strings.NewReplacer("=1h", "=10s", "python3 app.py", "sleep 3600").Replace(appFile))
 	hosts := installHosts(t, s)
@@ -33,7 +34,7 @@ func TestDataProcedures(t *testing.T) {
 		last.do(t, "supervisorctl apps | grep 'data on "+node+",'")
 	}
 
-	play("A nightly backup to another machine", "host1")
+	play("Back up and restore", "host1")
 	play("Replace a server", "host2")
 	s.Await(t, "host3 has a copy", func() bool {
 		out, _ := s.Run("supervisorctl data shop")

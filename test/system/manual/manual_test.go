@@ -12,12 +12,13 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 )
 
-// manual returns the pages of the manual by their paths.
+// manual returns the pages of the manual, of the examples and for contributors by their paths.
 func manual(t *testing.T) map[string]string {
 	t.Helper()
 	pages := map[string]string{}
 	for _, pattern := range []string{
 		"README.md", "docs/*.md", "docs/*/*.md", "docs/*/*/*.md", "examples/README.md", "examples/*/README.md",
+		"contributing/*.md",
 	} {
 		found, err := filepath.Glob("../../../" + pattern)
 		if err != nil || found == nil {
@@ -38,7 +39,7 @@ func manual(t *testing.T) map[string]string {
 func TestIndexes(t *testing.T) {
 	pages := manual(t)
 	for path := range pages {
-		if path == "../../../README.md" {
+		if path == "../../../README.md" || strings.HasPrefix(path, "../../../contributing/") {
 			continue
 		}
 		target := strings.TrimSuffix(path, "/README.md")
@@ -53,20 +54,19 @@ func TestIndexes(t *testing.T) {
 	}
 }
 
-// TestCommandsOfManual checks that docs/reference/commands/README.md lists every subcommand of supvisors, and that no page names
-// a subcommand that does not exist. A test in internal/ctl generates that page.
+// TestCommandsOfManual checks that docs/reference/commands.md lists every subcommand of supvisors, and that no page
+// names a subcommand that does not exist. A test in internal/ctl generates that page.
 func TestCommandsOfManual(t *testing.T) {
 	pages := manual(t)
 	names := map[string][]string{}
-	for _, c := range subcommand.All {
-		names["supvisors"] = append(names["supvisors"], c.Name)
-		if !regexp.MustCompile("(?m)^\\| \\[`supvisors " + c.Name + "\\b").MatchString(pages["../../../docs/reference/commands/README.md"]) {
-			t.Errorf("docs/reference/commands/README.md lacks supvisors %s", c.Name)
-		}
+	heading := regexp.MustCompile(`(?m)^### (supvisors|supervisorctl) (\S+)$`)
+	for _, m := range heading.FindAllStringSubmatch(pages["../../../docs/reference/commands.md"], -1) {
+		names[m[1]] = append(names[m[1]], m[2])
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| \\[`([a-z_-]+)`\\]").FindAllStringSubmatch(
-		pages["../../../docs/reference/commands/README.md"], -1) {
-		names["supervisorctl"] = append(names["supervisorctl"], row[1])
+	for _, c := range subcommand.All {
+		if !slices.Contains(names["supvisors"], c.Name) {
+			t.Errorf("docs/reference/commands.md lacks supvisors %s", c.Name)
+		}
 	}
 	code := regexp.MustCompile("(?ms)^```.*?^```|^    [^\n]*|`[^`\n]+`")
 	call := regexp.MustCompile(`\b(supvisors|supervisorctl)((?: -\w \S+| --\w+)*) ([a-z][a-z_-]+)(?:[^\w./=-]|$)`)
@@ -82,5 +82,19 @@ func TestCommandsOfManual(t *testing.T) {
 	}
 	if found < 100 {
 		t.Errorf("only %d commands were found", found)
+	}
+}
+
+// oldRelease matches the number of a release before 1.0, but not a measured figure such as "0.5 s".
+var oldRelease = regexp.MustCompile(`(?i)\b(release|supvisors|from|since|runs?|with) 0\.\d( or \w+|[,.;:)]\s|\n)`)
+
+// TestOnlyUpgradesNameReleases checks that the manual describes today's product, apart from its page on upgrades.
+func TestOnlyUpgradesNameReleases(t *testing.T) {
+	for path, page := range manual(t) {
+		isManual := strings.HasPrefix(path, "../../../docs/")
+		found := oldRelease.FindAllString(page, -1)
+		if isUpgrades := path == "../../../docs/cluster/upgrades.md"; isManual && isUpgrades != (found != nil) {
+			t.Errorf("%s names the releases %q; only the page on upgrades should name any", path, found)
+		}
 	}
 }

@@ -28,24 +28,24 @@ func TestClone(t *testing.T) {
 	s.End(t)
 }
 
-// TestGettingStarted plays the first tutorial.
+// TestGettingStarted plays the examples of docs/programs/configuration.md, which need one daemon.
 func TestGettingStarted(t *testing.T) {
 	t.Parallel()
 	playOneProgram(t, t.TempDir())
 }
 
-// TestReplaceSupervisor plays the second tutorial, which switches from the real Supervisor and back.
+// TestReplaceSupervisor plays docs/migrate/supervisor.md, which switches from the real Supervisor and back.
 func TestReplaceSupervisor(t *testing.T) {
 	t.Parallel()
 	playReplaceSupervisor(t, t.TempDir())
 }
 
-// TestTutorialsAfterLogin plays the tutorials one after another with one home folder, for a reader who has logged in to
+// TestTutorialsAfterLogin plays those two pages one after another with one home folder, for a reader who has logged in to
 // a server as in docs/start/first-app.md. No command may reach that server.
 func TestTutorialsAfterLogin(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	server := story.OpenPage(t, "../../../docs/start/one-program.md")
+	server := story.OpenPage(t, "../../../docs/programs/configuration.md")
 	defer server.KillAll()
 	server.UseHome(home)
 	write(t, server.Path("server.conf"), "[supervisord]\n[inet_http_server]\nport=127.0.0.1:"+server.Port("9001")+
@@ -69,7 +69,7 @@ func TestTutorialsAfterLogin(t *testing.T) {
 }
 
 func playOneProgram(t *testing.T, home string) {
-	s := story.OpenPage(t, "../../../docs/start/one-program.md")
+	s := story.OpenPage(t, "../../../docs/programs/configuration.md")
 	s.UseHome(home)
 	s.Play(t, "Start a program")
 	s.Play(t, "A group of programs")
@@ -107,7 +107,7 @@ func TestBlocks(t *testing.T) {
 				text = "[supervisord]\n" + text
 			}
 			dir := t.TempDir()
-			// The example in docs/access/single-sign-on.md names a secret_file, which must exist when the configuration is loaded.
+			// The example in docs/cluster/access.md names a secret_file, which must exist when the configuration is loaded.
 			secret := filepath.Join(dir, "proxy.secret")
 			write(t, secret, "secret\n")
 			file := filepath.Join(dir, "supervisord.conf")

@@ -76,11 +76,13 @@ func addBlock(sections *[]section, title, fence, text string) error {
 	return nil
 }
 
-// volatilePattern matches output that differs between runs: pids, uptimes and dates.
-var volatilePattern = regexp.MustCompile(`pid \d+, uptime \d+:\d\d:\d\d|[A-Z][a-z]{2} \d\d \d\d:\d\d [AP]M`)
+// volatilePattern matches output that differs between runs: pids, uptimes, dates, and the free memory and disk
+// in the table of nodes.
+var volatilePattern = regexp.MustCompile(
+	`pid \d+(, uptime \d+:\d\d:\d\d)?|[A-Z][a-z]{2} \d\d \d\d:\d\d [AP]M|[\d.]+[KMGT] +[\d.]+[KMGT]\b *`)
 
 // outputMatches reports whether the printed output matches the output shown in the README. A line "…" matches
-// any number of lines, and pids, uptimes and dates are ignored.
+// any number of lines, and text that matches volatilePattern is ignored.
 func outputMatches(shown, printed string) bool {
 	clean := func(text string) string {
 		lines := strings.Split(strings.TrimSpace(volatilePattern.ReplaceAllString(text, "?")), "\n")

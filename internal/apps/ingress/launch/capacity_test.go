@@ -22,7 +22,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
-// These are limits of docs/reference/ingress.md. The costs below are those of docs/reference/performance.md.
+// These are limits of docs/apps/domains.md. The costs below are those of docs/reference/performance.md.
 const (
 	maxStreams        = 128
 	maxWaiting        = 1000

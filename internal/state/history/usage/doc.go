@@ -4,7 +4,7 @@
 // Reporting to a [Recorder] and measuring never wait for the disk. Every minute the Recorder appends a small
 // checkpoint, so a crash loses at most one minute. Every ten minutes and on Close, it merges the new values
 // into the blocks of the file. File size and memory use are bounded, and depend on how many programs have been
-// running; see docs/reference/recovery.md. The readable blocks of a damaged file are still used.
+// running; see docs/cluster/backups.md. The readable blocks of a damaged file are still used.
 //
 // The package has no timers. The process manager's tick events, which wake up the daemon anyway, trigger one
 // measurement per minute.

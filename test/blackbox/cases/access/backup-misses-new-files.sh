@@ -1,5 +1,5 @@
 #!/bin/bash
-# A program is added in conf.d, and update starts it. docs/operate/backups.md: the backup has the configuration files. So it must
+# A program is added in conf.d, and update starts it. docs/cluster/backups.md: the backup has the configuration files. So it must
 # have the new one.
 # CONTROL=1 writes the file before the start.
 . "$(dirname "$0")/../lib.bash"

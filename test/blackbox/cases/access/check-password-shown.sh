@@ -1,5 +1,5 @@
 #!/bin/bash
-# alive_check has a login in its address. docs/reference/history.md: the history never contains passwords. Nor may the chat or
+# alive_check has a login in its address. docs/operate/status.md: the history never contains passwords. Nor may the chat or
 # the log get it.
 # CONTROL=1 leaves the login out.
 . "$(dirname "$0")/../lib.bash"

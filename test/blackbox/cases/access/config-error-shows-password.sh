@@ -1,5 +1,5 @@
 #!/bin/bash
-# An admin writes a password with a percent sign into a file. docs/access/roles.md: a reader sees no environment, and a user
+# An admin writes a password with a percent sign into a file. docs/cluster/access.md: a reader sees no environment, and a user
 # with programs= no other program.
 # CONTROL=1 writes the sign twice, as is right.
 . "$(dirname "$0")/../lib.bash"

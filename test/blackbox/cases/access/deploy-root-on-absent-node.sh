@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/access/roles.md: if a daemon that runs as root has no user for a release, only admins may deploy. n2 is such a node,
+# docs/cluster/access.md: if a daemon that runs as root has no user for a release, only admins may deploy. n2 is such a node,
 # and is down while a token of the role operate deploys with --without-missing. When n2 is back, it must not run the
 # token's command as root. CONTROL=1 leaves n2 up.
 # needs: root

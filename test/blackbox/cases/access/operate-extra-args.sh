@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/access/roles.md: operate may start, stop, restart and signal; running any command takes an admin and an option. A
+# docs/cluster/access.md: operate may start, stop, restart and signal; running any command takes an admin and an option. A
 # token for one program must not make that program run a command of its choice by extra arguments. CONTROL=1 gives the
 # token the role read.
 . "$(dirname "$0")/../lib.bash"

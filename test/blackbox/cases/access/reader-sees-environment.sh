@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/access/roles.md: the role read sees the sections of programs without their environment. That must also hold for the
+# docs/cluster/access.md: the role read sees the sections of programs without their environment. That must also hold for the
 # device API.
 # CONTROL=1 gives the variable a name with PASSWORD.
 # needs: curl

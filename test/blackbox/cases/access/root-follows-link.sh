@@ -1,5 +1,5 @@
 #!/bin/bash
-# The daemon runs as root; the release and its program have user=nobody. docs/advanced/releases.md: a token of the pipeline runs
+# The daemon runs as root; the release and its program have user=nobody. docs/apps/deploys.md: a token of the pipeline runs
 # code as these users. Its prepare puts a link in place of the log file. The daemon must not follow it as root.
 # CONTROL=1 leaves the link out.
 # needs: root

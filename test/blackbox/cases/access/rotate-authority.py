@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""The procedures of docs/access/certificate-authority.md restart no program, and keep the laptop that runs them logged in."""
+"""The procedures of docs/cluster/access.md restart no program, and keep the laptop that runs them logged in."""
 
 import re
 from pathlib import Path
@@ -7,7 +7,7 @@ from pathlib import Path
 from hosts import CLIENT, Host, cluster, need, right, wait, whole, wrong
 from probes import app, live, picture
 
-MANUAL = (Path(__file__).resolve().parents[4] / "docs/access/certificate-authority.md").read_text()
+MANUAL = (Path(__file__).resolve().parents[4] / "docs/cluster/access.md").read_text()
 
 a, b, c, d = cluster(4)
 laptop = Host(9)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# A user pins Node as docs/apps/recipes/runtime.md describes. The app should run on that runtime, which is downloaded
+# A user pins Node as docs/apps/recipes.md describes. The app should run on that runtime, which is downloaded
 # once, refused if its checksum is wrong, and restored by a rollback. A local server stands in for Node's site.
 # needs: root ip unshare setpriv curl node
 # weight: 2
@@ -63,7 +63,7 @@ host = Host(1).boot()
 with inside(host.machine.space):
     site = http.server.HTTPServer(("127.0.0.1", 8000), Site)
 threading.Thread(target=site.serve_forever, daemon=True).start()
-page = Page("apps/recipes/runtime.md")
+page = Page("apps/recipes.md", "A newer runtime")
 page.text = page.text.replace("https://nodejs.org", "http://127.0.0.1:8000")
 page.write_files(f"{FOLDER}/shop", "install-node", "supvisors.conf")
 server = Path(FOLDER, "shop/server.js")

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Two copies with LESS_LOADED and without expected_loading, as in the rules of docs/cluster/xml-rules.md. They must run on two
+# Two copies with LESS_LOADED and without expected_loading, as in the rules of docs/programs/rules.md. They must run on two
 # nodes. CONTROL=1 gives them a load.
 . "$(dirname "$0")/../lib.bash"
 port=31200 nodes=2

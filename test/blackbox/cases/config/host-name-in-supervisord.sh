@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/access/roles.md has all hosts of a fleet share a file with identifier=%(host_node_name)s in [supervisord]. The daemon
+# docs/cluster/access.md has all hosts of a fleet share a file with identifier=%(host_node_name)s in [supervisord]. The daemon
 # should start.
 . "$(dirname "$0")/../lib.bash"
 conf 'identifier=%(host_node_name)s' <<<$'[program:a]\ncommand=sleep 1000'

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# A process under QUORUM runs. Its page should tell its fencing token, at once or behind "Why?" (docs/cluster/exclusive-programs.md).
+# A process under QUORUM runs. Its page should tell its fencing token, at once or behind "Why?" (docs/programs/exclusive.md).
 # heavy
 import re
 

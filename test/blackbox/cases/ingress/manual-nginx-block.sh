@@ -1,13 +1,13 @@
 #!/bin/bash
-# A user puts nginx in front, with the two blocks of docs/apps/domain-and-https.md. Only the name and the certificate's folder differ.
+# A user puts nginx in front, with the two blocks of docs/apps/domains.md. Only the name and the certificate's folder differ.
 # Visitors cannot choose their address or scheme, and WebSockets, events and large uploads work.
 # needs: root curl openssl jq ss /usr/sbin/nginx
-page=$(realpath "$(dirname "$0")/../../../../docs/apps/domain-and-https.md")
+page=$(realpath "$(dirname "$0")/../../../../docs/apps/domains.md")
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1
-# block FIRST: the code block of the page that begins with this line.
-block() { sed -n "/^$1\$/,/^\`\`\`/p" "$page" | sed '$d'; }
+# block FIRST: the code block that begins with this line, in the page's section on proxies.
+block() { sed -n '/^## Behind a proxy/,/^## /p' "$page" | sed -n "/^$1\$/,/^\`\`\`/p" | sed '$d'; }
 domain=$shop version v1
 selfmade shop "DNS:$shop"
 block '\[ingress\]' | member 1

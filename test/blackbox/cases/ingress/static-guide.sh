@@ -1,15 +1,17 @@
 #!/bin/bash
-# A user deploys the examples of docs/apps/static-sites.md to two nodes. Each should serve as the page says.
+# A user deploys the static sites of docs/apps/domains.md to two nodes. Each should serve as the page says.
 # needs: root curl openssl jq ss pebble gunicorn
 # weight: 4
 . "$(dirname "$0")/../lib.bash"
-guide=$(realpath "$(dirname "$0")/../../../../docs/apps/static-sites.md")
+guide=$(realpath "$(dirname "$0")/../../../../docs/apps/domains.md")
 . "$(dirname "$0")/../ingress.bash"
 nodes=2
-# example N FOLDER [SED...] writes the Nth app file of the guide.
+# section prints the guide's section on static sites.
+section() { sed -n '/^## Static sites$/,/^## /p' "$guide"; }
+# example N FOLDER [SED...] writes the Nth app file of that section.
 example() {
 	mkdir -p "$2"
-	awk -v n="$1" '/^```/ {inside = /ini/ && ++count == n; next} inside' "$guide" | sed -e '' "${@:3}" >"$2/supvisors.conf"
+	section | awk -v n="$1" '/^```/ {inside = /ini/ && ++count == n; next} inside' | sed -e '' "${@:3}" >"$2/supvisors.conf"
 }
 redirect=(-o /dev/null -w '%{http_code} %{redirect_url}')
 with_authority
@@ -66,7 +68,7 @@ expect "the folder of the uploads" ' 404' ask 1 /media/
 
 mkdir shop/maintenance
 echo closed >shop/maintenance/index.html
-sed -n '/^## A maintenance page/,$s/^    //p' "$guide" >shop/maintenance.conf
+section | sed -n '/^### A maintenance page/,$s/^    //p' >shop/maintenance.conf
 must 0 ship 1 shop --soak 0 -f "$d/shop/supvisors.conf" -f "$d/shop/maintenance.conf"
 expect "the maintenance page" 'closed  200' ask 1 /cart/7
 must 0 sv 1 rollback shop

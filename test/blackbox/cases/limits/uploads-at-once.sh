@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/advanced/releases.md: the state folder needs room for a second copy of the archive. 40 uploads of one release at once, of
+# docs/apps/deploys.md: the state folder needs room for a second copy of the archive. 40 uploads of one release at once, of
 # which only one can roll out, must not take 40 copies. CONTROL=1 makes one upload.
 # heavy
 . "$(dirname "$0")/../lib.bash"

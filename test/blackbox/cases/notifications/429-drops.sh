@@ -1,6 +1,6 @@
 #!/bin/bash
 # A chat limits the rate of messages, and answers 429 with Retry-After, as Slack and Discord do. Here it refuses the
-# first two attempts, takes one message, and then takes none for a second. docs/reference/notifications.md says that 429 drops no
+# first two attempts, takes one message, and then takes none for a second. docs/operate/monitoring.md says that 429 drops no
 # message. Both failures should arrive. CONTROL=1 has no last pause.
 . "$(dirname "$0")/../lib.bash"
 python3 - "$d" "${CONTROL:-0}" <<'X' &

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The chat of [notify:chat] is away when a program becomes FATAL, and the daemon restarts. When the chat is back it
-# should get the message: docs/reference/notifications.md says that the next daemon tries again.
+# should get the message: docs/operate/monitoring.md says that the next daemon tries again.
 . "$(dirname "$0")/../lib.bash"
 conf <<'X'
 [notify:chat]

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A program fails twice, and the user stops it while its pre_start runs. The next start should have all its
-# startretries, as docs/reference/differences.md says.
+# startretries, as docs/migrate/differences.md says.
 . "$(dirname "$0")/../lib.bash"
 # The third pre_start lasts until it is stopped.
 cat >"$d/prepare" <<X

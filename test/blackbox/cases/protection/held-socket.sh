@@ -1,5 +1,5 @@
 #!/bin/bash
-# A held socket stays open while its program is stopped or restarts (docs/programs/sockets.md), also in the program's
+# A held socket stays open while its program is stopped or restarts (docs/programs/order-and-health.md), also in the program's
 # runtime_directory. The case has its own /run.
 # needs: root
 . "$(dirname "$0")/../lib.bash"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The commands of "A lost laptop" in docs/access/roles.md end all that the laptop has made. The node that issued its join token is down at first.
+# The commands of "A lost laptop" in docs/cluster/access.md end all that the laptop has made. The node that issued its join token is down at first.
 # needs: root unshare ip
-manual=$(realpath "$(dirname "$0")/../../../../docs/access/roles.md")
+manual=$(realpath "$(dirname "$0")/../../../../docs/cluster/access.md")
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../client.bash"
 mapfile -t steps < <(sed -n '/^### A lost laptop/,/^1\. /s/^\$ supervisorctl //p' "$manual")

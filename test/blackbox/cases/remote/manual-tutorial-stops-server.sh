@@ -1,5 +1,5 @@
 #!/bin/bash
-# A user has logged in to a server, as in docs/start/first-app.md. Then the user plays docs/start/one-program.md on the laptop, which ends
+# A user has logged in to a server, as in docs/start/first-app.md. Then the user plays docs/programs/configuration.md on the laptop, which ends
 # with "supervisorctl shutdown". That must not stop the server, even if it is repeated. CONTROL=1 adds [supervisorctl] to the tutorial's file.
 # needs: root unshare ip
 . "$(dirname "$0")/../lib.bash"

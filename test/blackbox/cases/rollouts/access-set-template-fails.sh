@@ -1,5 +1,5 @@
 #!/bin/bash
-# A set has a template with a misspelt field. docs/cluster/sets.md: one node tries each change before the others get
+# A set has a template with a misspelt field. docs/programs/replicas.md: one node tries each change before the others get
 # it. apply must fail, name the field and leave the target as it was. CONTROL=1 leaves the mistake out.
 . "$(dirname "$0")/../lib.bash"
 conf fleet=true </dev/null

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A node is restored from its backup on a new machine, as docs/operate/backups.md says. It must fetch the release, as a node without a backup does.
+# A node is restored from its backup on a new machine, as docs/cluster/backups.md says. It must fetch the release, as a node without a backup does.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../rollouts.bash"

@@ -1,4 +1,4 @@
-"""One configuration for three nodes: plan, roll-out, going back, who was away. See docs/cluster/sets.md.
+"""One configuration for three nodes: plan, roll-out, going back, who was away. See docs/programs/replicas.md.
 Each program of a set leaves its name and its version in the activity log."""
 
 # weight: 9

@@ -1,5 +1,5 @@
 """Exactly one: rules, leases, and what users see. What happens when an owner is lost is in test_ownership_lost_cluster.
-See docs/cluster/exclusive-programs.md. Each case has a cluster of its own. Its programs run on n2, else n3, else n1; so n1, the first
+See docs/programs/exclusive.md. Each case has a cluster of its own. Its programs run on n2, else n3, else n1; so n1, the first
 Master, owns none of them.
 """
 

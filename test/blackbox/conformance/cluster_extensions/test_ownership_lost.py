@@ -1,5 +1,5 @@
 """Exactly one: what becomes of a process whose owner is lost, and what its owner does not lose it by. See
-docs/cluster/exclusive-programs.md. Each case has a cluster of its own; its program runs on n2, else n3, else n1, and n1 is the first
+docs/programs/exclusive.md. Each case has a cluster of its own; its program runs on n2, else n3, else n1, and n1 is the first
 Master.
 """
 

@@ -1,4 +1,4 @@
-"""New versions of a program on three nodes: order, going back, commands, nodes that were away. See docs/advanced/releases.md.
+"""New versions of a program on three nodes: order, going back, commands, nodes that were away. See docs/apps/deploys.md.
 Each release leaves its version in the activity log when it starts."""
 
 # weight: 9

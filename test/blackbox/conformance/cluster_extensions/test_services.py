@@ -1,4 +1,4 @@
-"""Clients find a program on whichever node it runs: endpoints, DNS and templates of three nodes. See docs/cluster/discovery.md."""
+"""Clients find a program on whichever node it runs: endpoints, DNS and templates of three nodes. See docs/programs/discovery.md."""
 
 # weight: 2
 import json

@@ -1,5 +1,5 @@
 """Three nodes, one of which becomes another image of itself: the others do not notice. See
-docs/operate/upgrades.md. The cases follow each other."""
+docs/cluster/upgrades.md. The cases follow each other."""
 
 # weight: 5
 import os

@@ -1,5 +1,5 @@
 """The address of a program: set before it starts, removed after it has ended, announced, never taken from another host.
-See docs/cluster/discovery.md. Each test has a network of its own: a switch, where the clients are, and hosts with one node
+See docs/programs/discovery.md. Each test has a network of its own: a switch, where the clients are, and hosts with one node
 each.
 """
 

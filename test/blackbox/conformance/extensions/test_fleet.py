@@ -1,4 +1,4 @@
-"""One configuration for all machines, on a lone node: sets, plan, going back, what is kept, who may. See docs/cluster/sets.md."""
+"""One configuration for all machines, on a lone node: sets, plan, going back, what is kept, who may. See docs/programs/replicas.md."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Hooks, stop_command, environment from files, restart_on_change, [program-default]. See docs/programs/hooks.md."""
+"""Hooks, stop_command, environment from files, restart_on_change, [program-default]. See docs/programs/order-and-health.md."""
 
 import os
 import time

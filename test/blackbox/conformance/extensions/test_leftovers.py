@@ -1,5 +1,5 @@
 """What a killed daemon has left running, and what its next start does with it. See
-docs/reference/recovery.md, "After a crash"."""
+docs/cluster/backups.md, "After a crash"."""
 
 import ctypes
 import os

@@ -1,4 +1,4 @@
-"""Dependencies: depends_on, restart_with, the order of starts and stops. See docs/programs/dependencies.md."""
+"""Dependencies: depends_on, restart_with, the order of starts and stops. See docs/programs/order-and-health.md."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""Readiness and liveness: ready_check, alive_check, watchdog. See docs/reference/programs.md."""
+"""Readiness and liveness: ready_check, alive_check, watchdog. See docs/programs/order-and-health.md."""
 
 import http.server
 import os

@@ -1,5 +1,5 @@
 """New versions of a program on a lone node: archives, folders and links, commands, going back, access. See
-docs/advanced/releases.md.
+docs/apps/deploys.md.
 """
 
 import ctypes

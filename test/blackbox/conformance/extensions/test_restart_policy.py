@@ -1,4 +1,4 @@
-"""Restart policy: restart_delay, restart_limit, retry_fatal, end_daemon. See docs/programs/restarts.md."""
+"""Restart policy: restart_delay, restart_limit, retry_fatal, end_daemon. See docs/programs/order-and-health.md."""
 
 import os
 import signal

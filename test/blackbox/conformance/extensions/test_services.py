@@ -1,4 +1,4 @@
-"""Finding a program on one node: `service`, all ways to ask, and templates. See docs/cluster/discovery.md."""
+"""Finding a program on one node: `service`, all ways to ask, and templates. See docs/programs/discovery.md."""
 
 import json
 import os

@@ -1,5 +1,5 @@
 """Upgrade in place: no child, no client and no listener notices that the daemon has become another
-image of itself. See docs/operate/upgrades.md. The binary to upgrade to is a copy of the same file."""
+image of itself. See docs/cluster/upgrades.md. The binary to upgrade to is a copy of the same file."""
 
 import os
 import shutil
