@@ -44,9 +44,11 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 		c.fail(exitInvalidArgs, "ERROR: no such node: %s", strings.Join(slices.Sorted(maps.Keys(wanted)), ", "))
 		return nil
 	}
-	slices.SortFunc(nodes, func(a, b record) int {
-		return strings.Compare(a.text("nick_identifier"), b.text("nick_identifier"))
-	})
+	state, err := c.callRecord(ctx, "supvisors.get_supvisors_state")
+	if err != nil {
+		return err
+	}
+	sortForUpgrade(nodes, state.text("master_identifier"))
 	nodesByVersion := map[string][]string{}
 	for _, info := range nodes {
 		versions, err := c.reachNode(ctx, info).upgradeAndCompare(ctx, c, path)
@@ -60,6 +62,20 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 		c.notef("warning: %s", warning)
 	}
 	return nil
+}
+
+// sortForUpgrade puts the Master first, because it decides for the whole cluster, and the other nodes in the order of
+// their nicks.
+func sortForUpgrade(nodes []record, master string) {
+	slices.SortFunc(nodes, func(a, b record) int {
+		switch master {
+		case a.text("identifier"):
+			return -1
+		case b.text("identifier"):
+			return 1
+		}
+		return strings.Compare(a.text("nick_identifier"), b.text("nick_identifier"))
+	})
 }
 
 // describeMixedVersions returns a warning if the upgraded nodes run different versions, and otherwise "".

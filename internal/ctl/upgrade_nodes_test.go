@@ -16,6 +16,21 @@ func TestDescribeMixedVersions(t *testing.T) {
 	}
 }
 
+func TestUpgradeBeginsWithTheMaster(t *testing.T) {
+	var nodes []record
+	for _, nick := range []string{"c", "b", "a"} {
+		nodes = append(nodes, record{"identifier": nick + ":9001", "nick_identifier": nick})
+	}
+	sortForUpgrade(nodes, "b:9001")
+	var got string
+	for _, node := range nodes {
+		got += node.text("nick_identifier")
+	}
+	if want := "bac"; got != want {
+		t.Errorf("order of the nodes: got %s, want %s", got, want)
+	}
+}
+
 func TestUpgradeIsNotRepeatedWhenItInterruptsItsOwnRequest(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"ops.info":    map[string]any{"version": "1", "last_error": "the new binary does not start"},
