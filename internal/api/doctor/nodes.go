@@ -141,18 +141,8 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 
 // describeAbsence completes the problem of the absent node i with the facts that do not depend on the diagnosis.
 func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
-	running, members := 0, 0
-	for _, other := range v.Instances {
-		if !other.Availability.IsMember() {
-			continue
-		}
-		members++
-		if other.State == cluster.InstanceRunning {
-			running++
-		}
-	}
 	p.Instance = AbsentInstance
-	p.Impact = fmt.Sprintf("%d of %d nodes are running", running, members)
+	p.Impact = describeImpactOfAbsence(v, i)
 	p.Command = WhyCommand(i.Nick)
 	p.Breaks = NodeResources(i.Nick)
 	if i.DownReason.Kind == cluster.WasLost {
@@ -164,6 +154,31 @@ func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
 			p.Evidence = []string{describeLosses(v.Self.Nick, "it", i.Losses)}
 		}
 	}
+}
+
+// describeImpactOfAbsence says what has become of the processes of the absent node i, as far as that is known.
+func describeImpactOfAbsence(v *cluster.View, i *cluster.InstanceView) string {
+	if loss := AssessLoss(v, i); len(loss.Nodes) > 0 {
+		return loss.Impact()
+	}
+	running, members := 0, 0
+	for _, other := range v.Instances {
+		if !other.Availability.IsMember() {
+			continue
+		}
+		members++
+		if other.State == cluster.InstanceRunning {
+			running++
+		}
+	}
+	count := fmt.Sprintf("%d of %d nodes are running", running, members)
+	switch {
+	case i.State == cluster.InstanceRunning:
+		return count
+	case i.DownReason.Kind == cluster.IsUnresponsive:
+		return "the state of its processes is unknown; " + count
+	}
+	return "it is not known what it ran; " + count
 }
 
 // advisePort returns the advice for a node that cannot connect to another one.
