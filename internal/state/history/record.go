@@ -41,6 +41,8 @@ type Record struct {
 	Rollout string `json:"rollout,omitempty" xmlrpc:"rollout,omitempty"`
 	// Span is set with EventRolloutEnded and EventRolloutReported, except by releases up to 0.4.
 	Span *RolloutSpan `json:"span,omitempty" xmlrpc:"span,omitempty"`
+	// Loss is set with EventNodeLost if NewNodeLoss has a result, except by releases up to 0.5.
+	Loss *NodeLoss `json:"loss,omitempty" xmlrpc:"loss,omitempty"`
 
 	// Job is set in a record of the kind Process if the process has a schedule.
 	Job bool `json:"job,omitempty" xmlrpc:"-"`
@@ -51,7 +53,7 @@ type Record struct {
 
 // A RolloutSpan describes a roll-out that has ended, so that readers can find the records of its steps.
 type RolloutSpan struct {
-	// ID is the same on all nodes.
+	// ID is the same on all nodes. It begins with the subject of the roll-out.
 	ID string `json:"id" xmlrpc:"id"`
 	// App is empty for a set or a release.
 	App string `json:"app" xmlrpc:"app"`
@@ -60,6 +62,24 @@ type RolloutSpan struct {
 	// Versions lists the values that Record.Rollout has in the steps.
 	Versions  []string `json:"versions" xmlrpc:"versions"`
 	HasFailed bool     `json:"failed" xmlrpc:"failed"`
+}
+
+// A NodeLoss describes a lost node, so that readers can find the records of its failover.
+type NodeLoss struct {
+	// Processes has the names of all processes that were up on the node.
+	Processes []string `json:"processes" xmlrpc:"processes"`
+}
+
+// maxLostProcesses limits the size of a NodeLoss.
+const maxLostProcesses = 500
+
+// NewNodeLoss returns nil if the node ran no processes, or too many for a record. An incomplete list could make a
+// failover look complete.
+func NewNodeLoss(processes []string) *NodeLoss {
+	if len(processes) == 0 || len(processes) > maxLostProcesses {
+		return nil
+	}
+	return &NodeLoss{Processes: processes}
 }
 
 // ResultCancelled marks a roll-out that was undone at a user's request, so that no problem remains.

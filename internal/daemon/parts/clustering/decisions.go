@@ -173,6 +173,7 @@ func (d *decisions) recordNodeChanges(v *cluster.View) {
 			}
 			if f.DownReason.Kind == cluster.WasLost {
 				r.Event = history.EventNodeLost
+				r.Loss = history.NewNodeLoss(process.Names(f.DownReason.WasRunning))
 			}
 		case f.Kind == cluster.MasterChanged && f.Node.Nick != "" && f.Node.Nick != d.master:
 			if d.master != "" {
