@@ -22,7 +22,8 @@ type Activity struct {
 // ActivityEvent is an entry of the history with its class.
 type ActivityEvent struct {
 	Entry
-	// Class is deploy, lost (a node), memory (a stop by memory_restart), restart (after an exit), or start.
+	// Class is deploy (any roll-out; see Entry.Subject), lost (a node), memory (a stop by memory_restart), restart
+	// (after an exit), or start.
 	Class string `json:"class"`
 }
 
@@ -31,13 +32,13 @@ func classify(e *Entry) string {
 	switch {
 	case e.endsRollout():
 		return "deploy"
-	case e.event == records.EventNodeLost, e.Kind == "node" && e.Level == "bad":
+	case e.Event == records.EventNodeLost, e.Kind == "node" && e.Level == "bad":
 		return "lost"
-	case e.event == records.EventMemoryRestart:
+	case e.Event == records.EventMemoryRestart:
 		return "memory"
-	case e.event == records.EventRestart:
+	case e.Event == records.EventRestart:
 		return "restart"
-	case e.State == "STARTING" && e.event != records.EventScheduledStart:
+	case e.State == "STARTING" && e.Event != records.EventScheduledStart:
 		return "start"
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	records "github.com/supvisors/supvisors/internal/state/history"
 )
 
 // These constants limit the size of the history.
@@ -269,8 +270,12 @@ func (t *historyUpdate) describeParticipation(m Moment, f cluster.Fact) Moment {
 	case !f.DownReason.IsPlanned():
 		m.Level = "good"
 	}
-	if held := process.Names(f.DownReason.WasRunning); len(held) > 0 {
+	held := process.Names(f.DownReason.WasRunning)
+	if len(held) > 0 {
 		m.Text += "; it held " + strings.Join(held, ", ")
+	}
+	if f.DownReason.Kind == cluster.WasLost {
+		m.loss = records.NewNodeLoss(held)
 	}
 	return m
 }

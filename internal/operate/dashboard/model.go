@@ -1,6 +1,10 @@
 package dashboard
 
-import "slices"
+import (
+	"slices"
+
+	records "github.com/supvisors/supvisors/internal/state/history"
+)
 
 // This file defines the JSON documents of the dashboard API. Times are seconds since the Unix epoch, and 0
 // means never. Nodes are referenced by identifier. Lists are never null.
@@ -52,6 +56,15 @@ type Cluster struct {
 	HasRules     bool   `json:"has_rules"` // set if the node has a rules file, even an invalid one
 	// Awaited lists the nodes that the responding node waits for. It is empty outside SYNCHRONIZATION.
 	Awaited []string `json:"awaited"`
+	// Loss is null if no node is lost, and for a user who may access only some programs.
+	Loss *Loss `json:"loss"`
+}
+
+// Loss is a [doctor.Loss] for the pages.
+type Loss struct {
+	Nodes  []string `json:"nodes"`
+	Text   string   `json:"text"` // such as "node1 is lost; its 4 processes run elsewhere"
+	IsSafe bool     `json:"safe"`
 }
 
 // Node is one instance of the cluster.
@@ -190,6 +203,8 @@ type Moment struct {
 	login      string     // the login name contained in User
 	transition transition // the change that Entry.repeats compares
 	recorded   bool       // set if the node's persistent history has the same event
+
+	loss *records.NodeLoss // see Entry.Loss
 }
 
 // JobRequest is a user's request to run an action.

@@ -29,8 +29,22 @@ func (s renderer) cluster(fixed Cluster) *Cluster {
 		c.EffectiveState = s.view.EffectiveState().String()
 		c.Master = s.view.Self.Modes.Master
 		c.Term = s.view.Self.Modes.Term
+		c.Loss = s.loss()
 	}
 	return &c
+}
+
+// loss describes all lost nodes together. It returns nil if there is none.
+func (s renderer) loss() *Loss {
+	found := doctor.AssessLoss(s.view, s.view.Instances...)
+	if len(found.Nodes) == 0 {
+		return nil
+	}
+	loss := &Loss{Text: found.String(), IsSafe: found.IsSafe()}
+	for _, n := range found.Nodes {
+		loss.Nodes = append(loss.Nodes, n.Identifier)
+	}
+	return loss
 }
 
 func (s renderer) node(n *cluster.InstanceView) Node {

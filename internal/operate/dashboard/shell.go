@@ -71,6 +71,9 @@ func (p page) write(w *markup.Page) {
 }
 
 func (p page) problems(w *markup.Page) {
+	if loss := p.All.Cluster.Loss; loss != nil && p.App == "" {
+		w.Add("<p class=\"note\"><b>{}</b></p>\n", loss.Text)
+	}
 	all := p.All.Problems
 	for _, problem := range all.Items {
 		if p.App != "" && p.App != problem.App {

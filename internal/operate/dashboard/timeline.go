@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -26,8 +27,12 @@ type Entry struct {
 	Rollout string               `json:"rollout,omitempty"`
 	Span    *records.RolloutSpan `json:"span,omitempty"`
 	Outcome string               `json:"outcome,omitempty"`
-
-	event records.Event // the Event of the record
+	// Subject is set with Span, and says what was rolled out: app, set or release.
+	Subject string `json:"subject,omitempty"`
+	// Event is the Event of the record.
+	Event records.Event `json:"event,omitempty"`
+	// Loss is set if the entry reports the loss of a node with processes. The page shows their failover as one row.
+	Loss *records.NodeLoss `json:"loss,omitempty"`
 }
 
 // The first history query requests firstRecords records. While too few match the filter, each further query
@@ -100,7 +105,7 @@ func (e Entry) repeats(decision Entry) bool {
 
 // endsRollout reports whether e has the result of a roll-out.
 func (e Entry) endsRollout() bool {
-	return e.event == records.EventRolloutEnded || e.event == records.EventRolloutReported
+	return e.Event == records.EventRolloutEnded || e.Event == records.EventRolloutReported
 }
 
 // endsSameRollout reports whether other has the result of the roll-out that e ends.
@@ -123,7 +128,7 @@ func appendEntry(entries []Entry, e Entry) []Entry {
 		return append(entries, e)
 	}
 	span := cmp.Or(entries[i].Span, e.Span)
-	if entries[i].event == records.EventRolloutReported && e.event == records.EventRolloutEnded {
+	if entries[i].Event == records.EventRolloutReported && e.Event == records.EventRolloutEnded {
 		entries[i] = e
 	}
 	entries[i].Span = span
@@ -166,7 +171,7 @@ func (d *Dashboard) readRecords(ctx context.Context, options rpc.Map) (list []re
 }
 
 func (d *Dashboard) momentEntry(m Moment) Entry {
-	e := Entry{Moment: m, Key: fmt.Sprintf("%s-%d", d.stream.epoch, m.ID), Login: m.login}
+	e := Entry{Moment: m, Key: fmt.Sprintf("%s-%d", d.stream.epoch, m.ID), Login: m.login, Loss: m.loss}
 	if e.Kind == "configuration" {
 		e.Kind = string(records.Config)
 	}
@@ -177,7 +182,8 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 	e := Entry{
 		Key:     fmt.Sprint(r.Node, " ", r.ID, " ", r.Time),
 		Login:   r.User,
-		event:   r.Event,
+		Event:   r.Event,
+		Loss:    r.Loss,
 		Outcome: r.Outcome,
 		Rollout: r.Rollout,
 		Span:    r.Span,
@@ -200,6 +206,7 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 	}
 	if r.Span != nil {
 		e.App = r.Span.App
+		e.Subject = rollout.Subject(r.Span.ID).Kind() // The ID begins with the subject.
 	}
 	// The name in the record may refer to a node rather than a process.
 	named := v.InstancesWithNick(r.Name)

@@ -38,6 +38,8 @@ func configureDemoWorld(t *testing.T) *world {
 	return w
 }
 
+const isMapOnFirstScreen = `T.find('.map').getBoundingClientRect().bottom < 900 && !T.find('.nodetable')`
+
 // TestClusterOverview follows a cluster from its first node through two deploys to the loss of its Master.
 func TestClusterOverview(t *testing.T) {
 	b, w := newBrowser(t), configureDemoWorld(t)
@@ -67,7 +69,11 @@ func TestClusterOverview(t *testing.T) {
 	w.must(os.WriteFile(file, []byte(shopApp), 0o644))
 	h.admin(t, "", "deploy", "--soak", "0", "--parallel", "3", dir)
 	tb.until("a node has its state, load, processes and release",
-		`/RUNNING.*%.*%\s+[1-9] up\s+\d+\.\d+/s.test(T.find('.nodetable tr', 'node3').innerText)`)
+		`/RUNNING.*%.*%\s+[1-9] up\s+release \d+\.\d+/s.test(T.find('.nodehead', 'node3').innerText)`)
+	tb.until("the nodes are shown once, on the first screen", isMapOnFirstScreen)
+	if *screens != "" {
+		tb.wholePictures("healthy")
+	}
 
 	const hasOneRowEach = `document.querySelectorAll('.deploy').length === 2 && T.find('.deploy .st.warn') &&
 		!T.find('.moments > .moment', 'of shop') && !T.find('.moments > .moment', 'db_0 is STARTING')`
@@ -84,18 +90,32 @@ func TestClusterOverview(t *testing.T) {
 	tb.visit(h.site + "ui/")
 	tb.until("the replicas have moved", `/OPERATION Master node2.* 6 of 6 processes/.test(T.text('main .head'))`)
 	tb.until("the deploys still count", `T.find('.totals', '2 deploys') && T.find('.totals', '1 lost node')`)
-	tb.until("the lost node shows no old load", `/LOST[^%]*$/.test(T.find('.nodetable tr', 'LOST').innerText)`)
+	tb.until("the lost node shows no old load", `/LOST[^%]*$/.test(T.find('.nodehead', 'LOST').innerText)`)
+	tb.until("the outcome comes first", `/^node1 is lost; its (process runs|\d processes run) elsewhere$/.test(T.text('main h2')) &&
+		T.find('.loss.safe li', 'cannot reach node1') && !T.find('.note.unknown')`)
+	tb.until("the map is still on the first screen", isMapOnFirstScreen)
+	tb.usable("failover")
+	tb.pictures("first-screen")
 	if *screens != "" {
 		tb.until("all is counted", `T.find('.tally .good', '3 of 3') && T.find('.tally .good', '2 of 2')`)
 		tb.wholePictures("failover")
 	}
 	tb.click("#nav a", "History")
 	tb.until("the deploys keep their rows", `document.querySelectorAll('.deploy').length === 2`)
+	tb.until("the failover is one row", `T.find('.moments > .failover:first-child summary', 'ran again elsewhere') &&
+		!T.find('.moments > .moment', 'its node was lost') && !T.find('.failover .st.bad')`)
+	tb.pictures("failover-history")
+	tb.click(".failover summary", "node1 was lost")
+	tb.until("the row opens to its steps", `T.find('.failover li', 'node1 is lost') && T.find('.failover li', 'is RUNNING') &&
+		T.find('.failover li', 'node2 is the Master')`)
+	tb.pictures("failover-steps")
+	tb.visit(h.site + "ui/history?level=bad")
+	tb.until("a filter shows plain entries", `T.find('.moments > .moment', 'node1 is lost') && !T.find('.failover')`)
 	tb.calm()
 }
 
 func TestTableOfManyNodes(t *testing.T) {
-	const names = `[...document.querySelectorAll('.nodetable th a')].map((a) => a.innerText.slice(5, 7)).join()`
+	const names = `[...document.querySelectorAll('.nodehead b a, .nodetable th a')].map((a) => a.innerText.slice(5, 7)).join()`
 	b, w := newBrowser(t), newWorld(t, 1, "")
 	w.operating(w.nodes...)
 	tb := b.open(t, w.crowd(100))

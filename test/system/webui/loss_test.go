@@ -19,6 +19,7 @@ func TestLoss(t *testing.T) {
 
 	lost.Kill()
 	tb.until("the map tells what is lost", `T.find('.hatch', 'Lost') && T.find('.hatch li', 'loose')`)
+	tb.until("the first sentence names what is down", `T.find('.loss:not(.safe) h2', 'is down (loose)')`)
 	tb.until("the top tells of it", `T.find('#top .counts a', '1 node lost')`)
 	tb.until("the top is not green, and the day has the loss", `!T.find('.pill .good') && T.find('.totals', '1 lost node')`)
 	tb.until("the node is LOST or FAILED in the list", fmt.Sprintf(`/LOST|FAILED|ISOLATED/.test([...document.querySelectorAll('#nav li')].find((l) => l.innerText.includes('%s')).innerText)`, lost.name))
@@ -33,6 +34,7 @@ func TestLoss(t *testing.T) {
 	tb.click(".tabs a", "History")
 	tb.until("the others know of it", `T.find('.note', 'is down') && T.find('.moment', 'node_c is')`)
 	tb.visit(serving.site + "ui/events")
+	tb.until("the failover is incomplete", `T.find('.failover summary', 'no new start is recorded for loose')`)
 	tb.until("the events tell of it", fmt.Sprintf(`T.find('.moment', '%s')`, lost.name))
 
 	tb.visit(serving.site + "ui/processes?q=shop")

@@ -51,7 +51,7 @@ func TestRemedyFitsLastChange(t *testing.T) {
 
 	tb.visit(h.site + "ui/")
 	w.nodes[2].KillAll()
-	tb.until("a lost node is unknown", `T.find('.note.unknown', 'node_c')`)
+	tb.until("a lost node is reported once", `T.find('.loss li', 'node_c') && !T.find('.note.unknown')`)
 	tb.pictures("unknown")
 
 	tb.do(chromedp.EmulateViewport(1300, 900))

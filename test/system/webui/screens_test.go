@@ -96,7 +96,7 @@ func TestScreens(t *testing.T) {
 		{"config", "ui/processes/shop/web?tab=config", "main td", ""},
 		{"help", "ui/help", "main kbd", ""},
 		{"whatif", "ui/whatif?app=shop&strategy=LESS_LOADED", ".strategies:not(:has(li > span))", "node_"},
-		{"many", w.crowd(30), ".nodehead", "edge-29"},
+		{"many", w.crowd(30) + "?view=cards", ".nodehead", "edge-29"},
 	} {
 		if p.name == "whatif" { // what is up already is in no plan
 			for _, name := range []string{"shop:db", "shop:web"} {

@@ -91,6 +91,11 @@ func TestSetsAlone(t *testing.T) {
 	h.apply([]string{"-u", "ada", "-p", "pw"}, "[program:mail]\ncommand=/bin/cat\nautostart=false\n", "--set", "shop")(0)
 	ada.until("it names the user", inSet("shop", ".facts", "done")+" && "+inSet("shop", ".facts", "by ada")+" && "+inSet("shop", "td", "ada"))
 
+	ada.click("#nav a", "Overview")
+	ada.until("an apply is counted apart", `T.find('.totals', '1 apply') && T.find('.totals', '0 deploys')`)
+	ada.click("#nav a", "History")
+	ada.until("an apply is no deploy", `T.find('.apply summary .st', 'apply') && !T.find('.deploy')`)
+
 	ada.visit(h.site + "ui/processes/mail/mail?tab=config")
 	ada.until("the editor names the set", `T.find('.source', '[program:mail]') && T.find('main .note', 'belongs to the set shop') && !T.find('main button', 'Edit')`)
 	ada.calm()

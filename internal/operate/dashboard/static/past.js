@@ -5,14 +5,18 @@ import { keepLoading, nick, findNode, findProcess, state, useStore } from './sto
 import { get } from './router.js';
 import { isJob, isServing } from './facts.js';
 import { foldRepeats, countStarts } from './fold.js';
-import { beganAt, separateDeploySteps } from './deploysteps.js';
+import { beganAt, rolloutCommand, separateDeploySteps } from './deploysteps.js';
+import { separateFailoverSteps } from './failoversteps.js';
 import { HistoryEntry, sanitize } from './ops.js';
+
+/** @import { Failover } from './failoversteps.js' */
 
 const pageSize = 300;
 // Each update reads this many seconds again, because the clocks of the nodes differ.
 const overlap = 60;
 // Older entries load automatically until one of these limits is reached.
 const minRows = 25, maxEntries = 3000;
+const maxNames = 3; // The row of a failover names at most this many processes.
 const levels = ['info', 'good', 'warn', 'bad'];
 const iso = (t) => new Date(t * 1000).toISOString();
 
@@ -63,19 +67,49 @@ function useEntries(filter, paused) {
 const countFailures = (/** @type {Doc.Entry[]} */ list) =>
   list.filter((e) => e.level === 'bad' || e.state === 'BACKOFF').length;
 
-/** Deploy is a row that opens to the steps of a deploy. @param {{ result: Doc.Entry, steps: Doc.Entry[] }} props */
-function Deploy({ result, steps }) {
+/**
+ * Summary is a row that opens to the steps of a roll-out or a failover.
+ * @param {{ kind: string, word: string, level: string, time: number, text: string, failures: number, facts: string[],
+ *   steps: Doc.Entry[] }} props
+ */
+function Summary({ kind, word, level, time, text, failures, facts, steps }) {
   const [open, set] = useState(false);
-  const failures = countFailures(steps);
-  const facts = [formatDuration(result.time - beganAt(result)), result.user && `by ${result.login || result.user}`];
-  return html`<li class="fold deploy"><details onToggle=${(x) => set(x.target.open)}><summary class="moment">
-    <span class="n when">${formatTime(result.time)}</span>
-    <${State} word=${result.level === 'info' ? 'good' : result.level} as="deploy" />
-    <span class="grow"><${Icon} name="right" />${sanitize(result.outcome)}</span>
+  return html`<li class="fold summarized ${kind}"><details onToggle=${(x) => set(x.target.open)}><summary class="moment">
+    <span class="n when">${formatTime(time)}</span><${State} word=${level} as=${word} />
+    <span class="grow"><${Icon} name="right" />${sanitize(text)}</span>
     <span class="links">${failures > 0 && html`<span class="warn">${plural(failures, 'failure')}</span>`}
       <span class="muted">${facts.filter(Boolean).join(', ')}</span></span></summary>
     ${open && html`<ol>${steps.map((e) => html`<${Memo} key=${e.key} draw=${HistoryEntry} e=${e} />`)}</ol>`}
     </details></li>`;
+}
+
+/** @param {{ result: Doc.Entry, steps: Doc.Entry[] }} props */
+function Rollout({ result, steps }) {
+  const facts = [formatDuration(result.time - beganAt(result)), result.user && `by ${result.login || result.user}`];
+  return html`<${Summary} kind=${rolloutCommand(result)} word=${rolloutCommand(result)} time=${result.time}
+    level=${result.level === 'info' ? 'good' : result.level} text=${result.outcome} failures=${countFailures(steps)}
+    facts=${facts} steps=${steps} />`;
+}
+
+/** describeFailover says only what the history has recorded. @param {Failover} failover */
+function describeFailover({ loss, restarts, missing }) {
+  const count = loss.loss.processes.length;
+  const all = count === 1 ? 'its process' : `its ${count} processes`;
+  const ran = restarts.some((e) => e.node === loss.node) ? 'ran again' : 'ran again elsewhere';
+  const more = missing.length > maxNames ? ` and ${missing.length - maxNames} more` : '';
+  return [
+    `${nick(loss.node)} was lost`,
+    restarts.length > 0 && `${missing.length ? `${restarts.length} of ` : ''}${all} ${ran}`,
+    missing.length > 0 && `no new start is recorded for ${missing.slice(0, maxNames).join(', ')}${more}`,
+  ].filter(Boolean).join('; ');
+}
+
+/** @param {{ failover: Failover }} props */
+function FailoverRow({ failover }) {
+  const { loss, restarts, missing, ended, steps } = failover;
+  return html`<${Summary} kind="failover" word="failover" time=${loss.time} level=${missing.length ? 'bad' : 'warn'}
+    text=${describeFailover(failover)} failures=${countFailures(steps.filter((e) => e.node !== loss.node))}
+    facts=${[restarts.length > 0 && formatDuration(ended - loss.time)]} steps=${steps} />`;
 }
 
 /** @param {{ list: Doc.Entry[] }} props */
@@ -126,15 +160,25 @@ function useFoldKey() {
   };
 }
 
+/** buildRows folds roll-outs, failovers and repeats. @param {Doc.Entry[]} list */
+function buildRows(list, filter) {
+  const deploys = separateDeploySteps(list);
+  // A filter may hide the restarts, from which the outcome of a failover is read.
+  const isFiltered = Object.entries(filter).some(([name, value]) => value && name !== 'since');
+  const { rest, failovers } = isFiltered ? { rest: deploys.rest, failovers: new Map() }
+    : separateFailoverSteps(deploys.rest, list);
+  return { rows: foldRepeats(rest), steps: deploys.steps, failovers };
+}
+
 export function HistoryList({ filter, density = false, paused = false }) {
   useStore('cluster');
   const { list, end, error, load } = useEntries(filter, paused);
-  const { rest, steps } = useMemo(() => separateDeploySteps(list || []), [list]);
-  const rows = useMemo(() => foldRepeats(rest), [rest]);
+  const { rows, steps, failovers } = useMemo(() => buildRows(list || [], filter), [list]);
   const foldKey = useFoldKey();
   const drawRow = (/** @type {Doc.Entry[]} */ row) => {
     const [e] = row;
-    if (steps.has(e)) return html`<${Deploy} key=${e.span.id} result=${e} steps=${steps.get(e)} />`;
+    if (steps.has(e)) return html`<${Rollout} key=${e.span.id} result=${e} steps=${steps.get(e)} />`;
+    if (failovers.has(e)) return html`<${FailoverRow} key=${e.key} failover=${failovers.get(e)} />`;
     return row.length > 1 ? html`<${Repeats} key=${foldKey(row)} list=${row} />`
       : html`<${Memo} key=${e.key} draw=${HistoryEntry} e=${e} />`;
   };

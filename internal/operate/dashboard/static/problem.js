@@ -96,23 +96,27 @@ function Subject({ w }) {
 
 /**
  * ProblemCard is a list item for one problem. The remedy for the last change is the last button, so that it keeps its
- * place while the others change. isBare omits the buttons that the page of a process has anyway.
- * @param {{ w: Doc.ProblemRow, deployments: Deployment[], isBare?: boolean }} props
+ * place while the others change. isBare omits the buttons that the page of a process has anyway. isHeaded omits the
+ * subject and the impact, because the heading above the card states them.
+ * @param {{ w: Doc.ProblemRow, deployments: Deployment[], isBare?: boolean, isHeaded?: boolean }} props
  */
-export function ProblemCard({ w, deployments, isBare }) {
+export function ProblemCard({ w, deployments, isBare, isHeaded }) {
   const affected = affectedCopies(w);
   const nodes = w.node && w.name ? [w.node] : [...new Set(affected.map(({ c }) => c.node))].sort();
   const node = !w.app && findNode(w.name);
   const unhealthy = !isBare && affected.find(({ c }) => c.unhealthy);
   const areButtonsEnough = w.command && affected.length > 0 && w.check in actionsByCheck && w.change?.kind !== 'secret';
-  return html`<li data-row><${State} word=${w.failure ? 'bad' : 'warn'} as=${w.check.toUpperCase()} />
-    <div class="grow"><b><${Subject} w=${w} /></b>
-      ${affected.some(({ p }) => p.required) && html` <span class="badge">required</span>`}
-      ${nodes.length > 0 && html` <span class="muted">on ${nodes.map((id, i) =>
-        html`${i > 0 && ', '}<${NodeLink} id=${id} />`)}</span>`}
-      ${w.since > 0 && html` <span class="muted">for <${Since} t=${w.since} /></span>`}
-      <p>${w.text}</p>
-      ${w.impact && html`<p><span class="muted">Impact:</span> ${w.impact}</p>`}
+  const subject = html`<b><${Subject} w=${w} /></b>
+    ${affected.some(({ p }) => p.required) && html` <span class="badge">required</span>`}
+    ${nodes.length > 0 && html` <span class="muted">on ${nodes.map((id, i) =>
+      html`${i > 0 && ', '}<${NodeLink} id=${id} />`)}</span>`}
+    ${w.since > 0 && html` <span class="muted">for <${Since} t=${w.since} /></span>`}`;
+  const text = html`<p>${w.text}</p>`;
+  const impact = w.impact && html`<p><span class="muted">Impact:</span> ${w.impact}</p>`;
+  // The text about a node is a technical reason, which matters less than the state of its programs.
+  const description = node ? [subject, impact, text] : [subject, text, impact];
+  return html`<li data-row>${!isHeaded && html`<${State} word=${w.failure ? 'bad' : 'warn'} as=${w.check.toUpperCase()} />`}
+    <div class="grow">${isHeaded ? text : description}
       ${unhealthy && html`<${Checks} ...${unhealthy} />`}</div>
     <div class="diagnosis">
       ${w.evidence.length > 0 && html`<pre class="evidence">${w.evidence.join('\n')}</pre>`}

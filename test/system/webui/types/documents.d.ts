@@ -1,6 +1,7 @@
 // Made by go test ./internal/operate/dashboard -run Documents -update.
 declare namespace Doc {
-interface Cluster { name: string; icon: string; version: string; clustered: boolean; self: string; state: string; master: string; term: number; effective_state: string; no_majority: string; starting_strategy: string; conciliation_strategy: string; supvisors_failure_strategy: string; has_rules: boolean; awaited: string[]; }
+interface Loss { nodes: string[]; text: string; safe: boolean; }
+interface Cluster { name: string; icon: string; version: string; clustered: boolean; self: string; state: string; master: string; term: number; effective_state: string; no_majority: string; starting_strategy: string; conciliation_strategy: string; supvisors_failure_strategy: string; has_rules: boolean; awaited: string[]; loss: Loss; }
 interface Node { id: string; nick: string; host: string; port: number; state: string; standing: string; since: number; tick: number; load: number; starting: boolean; stopping: boolean; failure: boolean; locks: string[]; core: boolean; stereotypes: string[]; held: string[]; lost: boolean; missed: string; drained: boolean; planned: string; machine: string; version: string; commit: string; }
 interface Copy { node: string; state: string; pid: number; started: number; stopped: number; expected: boolean; error: string; how: string; disabled: boolean; unhealthy: string; restarts: number; flapping_until: number; next_run: number; job: boolean; stdout: boolean; stderr: boolean; }
 interface Process { name: string; process: string; program: string; state: string; real: string; why: string; where: string; on: string[]; conflict: boolean; replica: boolean; crashed: boolean; starts: number; extra_args: string; load: number; start: number; stop: number; required: boolean; wait_exit: boolean; allowed: string[]; starting_failure_strategy: string; running_failure_strategy: string; at: Copy[]; awaited: boolean; pending: boolean; exclusive: boolean; }
@@ -30,11 +31,12 @@ interface Preview { process: string; strategy: string; stops: string[]; keeps: s
 interface Place { process: string; node: string; why: string; }
 interface Forecast { stops: Place[]; starts: Place[]; leaves: Place[]; stays: Place[]; jobs: Place[]; }
 interface RolloutSpan { id: string; app: string; began: string; versions: string[]; failed: boolean; }
-interface Entry { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; rollout: string; span: RolloutSpan; outcome: string; }
+interface NodeLoss { processes: string[]; }
+interface Entry { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; rollout: string; span: RolloutSpan; outcome: string; subject: string; event: string; loss: NodeLoss; }
 interface Run { node: string; began: number; ended: number; result: string; how: string; by: string; line: string; }
 interface Check { time: number; failure: string; }
 interface Samples { period: number; mb: number; cores: number; samples: Stats[]; }
-interface ActivityEvent { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; rollout: string; span: RolloutSpan; outcome: string; class: string; }
+interface ActivityEvent { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; rollout: string; span: RolloutSpan; outcome: string; subject: string; event: string; loss: NodeLoss; class: string; }
 interface Activity { events: ActivityEvent[]; truncated: boolean; utc_offset: number; missing: string[]; }
 interface User { name: string; role: string; programs: string[]; nodes: string[]; }
 interface Limit { option: string; value: number; }

@@ -18,9 +18,12 @@ import { AppWhyButton, WhyButton } from '../ops.js';
 import { HistoryList } from '../past.js';
 import { useMarks } from '../marks.js';
 import { HostHistory } from '../usage.js';
-import { AllNodes, FirstNodes } from './nodetable.js';
+import { AllNodes, ProcessCount, buildRows, mostUrgent } from './nodetable.js';
+
+/** @import { NodeRow } from './nodetable.js' */
 
 const maxChips = 30; // The map shows at most this many processes per application and node.
+const maxCards = 8; // The automatic view shows at most this many nodes as cards.
 
 function chips(a, n) {
   const list = [];
@@ -80,21 +83,25 @@ const Meter = ({ name, value, full, title, children }) =>
   html`<div class="row small meter" title=${title}><span>${name}</span><${Bar} value=${value} label=${name}
     kind=${full && value > 90 ? 'bad' : ''} />${children}<span class="n">${Math.round(value)}%</span></div>`;
 
-function NodeHead({ n }) {
+/** @param {{ row: NodeRow }} props */
+function NodeHead({ row }) {
+  const { n } = row;
   const s = hostSamples(n.id).at(-1);
   const cpu = hostSamples(n.id).map((x) => x.cpu[0]);
   return html`<div class="nodehead"><div class="row">${n.id === state.cluster.master
     && html`<span title="Master"><${Icon} name="star" /><span class="sr">Master</span></span>`}
     <b class="grow cut" title=${n.nick}><${NodeLink} id=${n.id} /></b><${State} word=${nodeDisplayState(n)} />
     <${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} /></div>
-    ${nodeRemark(n) && html`<span class="badge">${nodeRemark(n)}</span>`}
-    ${isServing(n) && html`${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100}
+    ${!isLost(n) && row.notes && html`<span class="badge">${row.notes}</span>`}
+    ${isServing(n) && html`<div class="meters">${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100}
       label="CPU usage of the last minutes" /><//>
       <${Meter} name="Memory" value=${s.memory} full />`}
       ${hasRules() && html`<${Meter} name="Expected load" value=${n.load}
         title="The sum of expected_loading of its running processes, as the rules give it" />`}
       ${hostLoad(n) > 0 && html`<${Meter} name="Host total" value=${hostLoad(n)} full
-        title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}`}
+        title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}</div>
+      <div class="row small"><span class="grow"><${ProcessCount} ...${row} /></span>
+        <span class="muted" title="The release of Supvisors">release ${row.release}</span></div>`}
     </div>`;
 }
 
@@ -104,19 +111,19 @@ const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b>
 
 const columnWidth = 160; // This is the width of a node's column in pixels.
 
-const Matrix = ({ nodes, apps }) => html`<div class="wide" tabindex="0" role="region"
+const Matrix = ({ nodes, rows, apps }) => html`<div class="wide" tabindex="0" role="region"
   aria-label="Applications by nodes"><table class="map" style=${{ minWidth: `${150 + nodes.length * columnWidth}px` }}>
   <thead><tr><th scope="col">Application</th>
-  ${nodes.map((n) => html`<th scope="col" key=${n.id}><${NodeHead} n=${n} /></th>`)}</tr></thead>
+  ${rows.map((row) => html`<th scope="col" key=${row.n.id}><${NodeHead} row=${row} /></th>`)}</tr></thead>
   <tbody>${apps.map((a, i) => html`<tr key=${a.name}><th scope="row"><${AppHead} a=${a} /></th>
     ${nodes.map((n) => (!isLost(n)
     ? html`<td key=${n.id}><${Chips} a=${a} n=${n} /></td>`
     : i === 0 && html`<td key=${n.id} rowspan=${apps.length} class="hatch"><${LostNode} n=${n} /></td>`))}</tr>`)}
     </tbody></table></div>`;
 
-const Cards = ({ nodes, apps }) =>
-  html`<div class="cards">
-    ${nodes.map((n) => html`<section class="card" key=${n.id} aria-label=${n.nick}><${NodeHead} n=${n} />
+const Cards = ({ rows, apps }) =>
+  html`<div class="cards nodecards">${rows.map(({ n }, i) =>
+    html`<section class="card" key=${n.id} aria-label=${n.nick}><${NodeHead} row=${rows[i]} />
   ${isLost(n) ? html`<div class="hatch"><${LostNode} n=${n} /></div>`
     : html`<dl>${apps.filter((a) => chips(a, n).length).map((a) =>
     html`<dt key=${a.name}><${AppLink} name=${a.name} /></dt><dd><${Chips} a=${a} n=${n} /></dd>`)}</dl>`}</section>`)}
@@ -139,12 +146,15 @@ export function ClusterMap({ query }) {
   const isWide = useMedia(`(min-width: ${420 + nodes.length * columnWidth}px)`);
   const v = query.view || (isWide ? 'map' : 'cards');
   const View = { nodes: AllNodes, apps: AppTable, cards: Cards }[v] || Matrix;
-  return html`${state.cluster.clustered && v !== 'nodes' && html`<${FirstNodes} nodes=${nodes} />`}
-    <div class="acts"><h2 class="grow">Where it runs</h2>
+  const rows = mostUrgent(buildRows(nodes), !query.view && !isWide ? maxCards : Infinity);
+  const hasDashes = apps.some((a) => a.processes.some((p) => !p.on.length && (isMissing(p, a) || isFailed(p))));
+  return html`<div class="acts where"><h2 class="grow">Where it runs</h2>
+      ${rows.length < nodes.length && html`<${Button} label=${`Show all ${nodes.length} nodes`}
+        onClick=${() => updateQuery({ view: 'nodes' })} />`}
       <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(view) => updateQuery({ view })} />
     </div>
-    <${View} nodes=${nodes} apps=${apps} query=${query} />
-    ${(v === 'map' || v === 'cards')
+    <${View} nodes=${nodes} rows=${rows} apps=${apps} query=${query} />
+    ${(v === 'map' || v === 'cards') && hasDashes
       && html`<p class="legend">
         A dashed process should run but is down. The map shows it on its last node, or on the first node of its rules.
         </p>`}`;

@@ -1,12 +1,10 @@
-// This module draws the table of nodes. The overview has its first rows, and one of its views has all of them.
-import { html, Bar, Button, Choice, Empty, NodeLink, Search, Since, State, Table, percent } from '../ui.js';
+// This module collects the facts about each node that the views of the cluster map show, and draws them as a table.
+import { html, Bar, Choice, Empty, NodeLink, Search, Since, State, Table, percent } from '../ui.js';
 import { state } from '../store.js';
 import { pagePath, updateQuery } from '../router.js';
 import { hasRules, hostLoad, isFailed, isServing, nodeDisplayState, nodeRemark } from '../facts.js';
 import { hostSamples } from '../gauges.js';
 import { WhyButton } from '../ops.js';
-
-const maxFirstRows = 8;
 
 /** @param {Doc.Node} n */
 const describeNotes = (n) => [
@@ -19,7 +17,7 @@ const describeNotes = (n) => [
 ].filter(Boolean).join('; ');
 
 /** @param {Doc.Node[]} nodes */
-function buildRows(nodes) {
+export function buildRows(nodes) {
   const processes = [...state.processes.values()];
   const up = Map.groupBy(processes.flatMap((p) => p.on), (id) => id);
   const failed = Map.groupBy(processes.filter(isFailed), (p) => p.where);
@@ -55,34 +53,31 @@ const orders = {
 };
 const sortRows = (/** @type {NodeRow[]} */ rows, order) => rows.toSorted((a, b) => order(b) - order(a));
 
+/** mostUrgent returns at most count rows, or all rows in their order if they fit. @param {NodeRow[]} rows */
+export const mostUrgent = (rows, count) => (rows.length > count ? sortRows(rows, urgency).slice(0, count) : rows);
+
+/** ProcessCount links to the processes of a serving node. @param {NodeRow} props */
+export const ProcessCount = ({ n, up, failed }) => html`<a href=${pagePath(['processes'], { node: n.nick })}>
+  ${`${up} up`}</a>${failed > 0 && html`, <span class="bad">${failed} failed</span>`}`;
+
 const Load = ({ label, value }) => html`<td class="n">${value != null
   && html`<${Bar} label=${label} value=${value} kind=${value > 90 ? 'bad' : ''} />`}${percent(value)}</td>`;
 
-/** @param {{ rows: NodeRow[], isDetailed?: boolean }} props */
-function NodeTable({ rows, isDetailed }) {
+/** @param {{ rows: NodeRow[] }} props */
+function NodeTable({ rows }) {
   const showsRules = hasRules();
-  const heads = ['Node', 'State', ...(isDetailed ? ['Since'] : []), 'CPU', 'Memory',
+  const heads = ['Node', 'State', 'Since', 'CPU', 'Memory',
     ...(showsRules ? ['Expected load'] : []), 'Processes', 'Release', 'Notes'];
   return html`<${Table} label="Nodes" kind="nodetable" heads=${heads}>${rows.map(({ n, ...r }) => html`
-    <tr key=${n.id} data-row=${isDetailed}>
+    <tr key=${n.id} data-row>
       <th scope="row"><${NodeLink} id=${n.id} />${r.isMaster && html` <span class="badge">Master</span>`}
-        ${isDetailed && html`<br /><small>${n.host}:${n.port}</small>`}</th>
+        <br /><small>${n.host}:${n.port}</small></th>
       <td><${State} word=${r.word} /><${WhyButton} name=${n.nick} word=${r.word} /></td>
-      ${isDetailed && html`<td><${Since} t=${n.since} /></td>`}
+      <td><${Since} t=${n.since} /></td>
       <${Load} label="CPU" value=${r.cpu} /><${Load} label="Memory" value=${r.memory} />
       ${showsRules && html`<td class="n">${n.load}%${hostLoad(n) != null && `, host ${hostLoad(n)}%`}</td>`}
-      <td class="n">${isServing(n) ? html`<a href=${pagePath(['processes'], { node: n.nick })}>${`${r.up} up`}</a>
-        ${r.failed > 0 && html`, <span class="bad">${r.failed} failed</span>`}` : '–'}</td>
+      <td class="n">${isServing(n) ? html`<${ProcessCount} n=${n} ...${r} />` : '–'}</td>
       <td class="n">${r.release}</td><td>${r.notes || null}</td></tr>`)}<//>`;
-}
-
-/** FirstNodes shows all nodes of a small cluster, or the most urgent ones. @param {{ nodes: Doc.Node[] }} props */
-export function FirstNodes({ nodes }) {
-  const rows = buildRows(nodes);
-  const isCut = rows.length > maxFirstRows;
-  return html`<div class="acts"><h2 class="grow">Nodes</h2>${isCut
-    && html`<${Button} label=${`Show all ${rows.length} nodes`} onClick=${() => updateQuery({ view: 'nodes' })} />`}</div>
-    <${NodeTable} rows=${isCut ? sortRows(rows, urgency).slice(0, maxFirstRows) : rows} />`;
 }
 
 /** @param {{ nodes: Doc.Node[], query: Record<string, string> }} props */
@@ -94,6 +89,6 @@ export function AllNodes({ nodes, query: { q = '', sort } }) {
       <${Search} label="Name, state or release" value=${q} main onInput=${(text) => updateQuery({ q: text })} />
       <${Choice} label="Sort by" value=${order} options=${Object.keys(orders).map((name) => [name])}
         onChange=${(name) => updateQuery({ sort: name })} /></div>
-    ${rows.length ? html`<${NodeTable} rows=${sortRows(rows, orders[order])} isDetailed />`
+    ${rows.length ? html`<${NodeTable} rows=${sortRows(rows, orders[order])} />`
       : html`<${Empty}>No node matches the filter.<//>`}`;
 }

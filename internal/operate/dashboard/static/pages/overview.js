@@ -1,4 +1,5 @@
-// This is the first page. It says what is wrong and why, whether everything runs, and what happened in the last day.
+// This is the first page. It says whether the programs are safe, what is wrong and why, where everything runs, and what
+// happened in the last day.
 import { html, Empty, Head, NodeLink, nodeNames, plural } from '../ui.js';
 import { state, useStore } from '../store.js';
 import { countStates, isIdleJob, isServing } from '../facts.js';
@@ -7,7 +8,7 @@ import { LastDay, day, useActivity } from '../activity.js';
 import { ClusterMap } from './nodes.js';
 import { Running } from './running.js';
 import { UnfinishedRollouts } from './sets.js';
-import { Problems } from './wrong.js';
+import { LostNodes, Problems } from './wrong.js';
 
 const maxAwaited = 10;
 
@@ -40,12 +41,13 @@ export function OverviewPage({ query }) {
   ];
   return html`<${Head} title="Overview">${cluster.clustered && html`<${ClusterState} />`}
       <span class="muted">${summary.filter(Boolean).join(', ')}</span><//>
+    <${LostNodes} deployments=${deployments} />
     ${cluster.state === 'SYNCHRONIZATION' && html`<${Synchronization} />`}
     <${UnfinishedRollouts} /><${Problems} deployments=${deployments} programs=${programs} />
+    <${ClusterMap} query=${query} />
     <div class="panels">
       ${apps.length > 0 ? html`<${Running} deployments=${deployments} programs=${programs} error=${error} />`
         : html`<${Empty}>${`No program is configured.
         Deploy an app, or add a [program:x] section to a node and choose Update on its page.`}<//>`}
-      <${LastDay} ...${activity} /></div>
-    <${ClusterMap} query=${query} />`;
+      <${LastDay} ...${activity} /></div>`;
 }

@@ -1,7 +1,7 @@
 // This module lists the problems that the daemon has found. The list is at the top of the start page.
 import { useState } from '../vendor/standalone.module.js';
-import { html, AppLink, Button, State } from '../ui.js';
-import { state } from '../store.js';
+import { html, AppLink, Button, Icon, State } from '../ui.js';
+import { nick, state } from '../store.js';
 import { areProblemsKnown, awaitedNames, failures } from '../facts.js';
 import { namespec } from '../apps.js';
 import { RollbackButton } from '../appactions.js';
@@ -10,7 +10,7 @@ import { RolloutFacts } from '../rollout.js';
 
 /** @import { Deployment, Program } from '../apps.js' */
 
-const maxShown = 8;
+const maxShown = 8, maxLostNodes = 2;
 
 /** @param {{ d: Deployment }} props */
 const RunningDeploy = ({ d }) => html`<div class="note progress">
@@ -23,10 +23,10 @@ const Awaited = ({ names }) => html`<p class="awaited"><${State} word="STARTING"
 
 /**
  * Cards shows the first problems, and all of them on request.
- * @param {{ problems: Doc.ProblemRow[], deployments: Deployment[] }} props
+ * @param {{ problems: Doc.ProblemRow[], deployments: Deployment[], first?: number }} props
  */
-function Cards({ problems, deployments }) {
-  const [limit, setLimit] = useState(maxShown);
+function Cards({ problems, deployments, first = maxShown }) {
+  const [limit, setLimit] = useState(first);
   return html`${problems.slice(0, limit).map((w) => html`<${ProblemCard} key=${w.key} w=${w} deployments=${deployments} />`)}
     ${problems.length > limit
       && html`<li><${Button} label=${`Show all ${problems.length}`} onClick=${() => setLimit(Infinity)} /></li>`}`;
@@ -43,16 +43,37 @@ function NoFailure({ programs }) {
     as=${state.problems.items.length ? 'No errors' : 'Nothing is wrong'} /></p>`;
 }
 
+const isLostNick = (/** @type {string} */ name) => !!state.cluster.loss?.nodes.some((id) => nick(id) === name);
+const isAboutLoss = (/** @type {Doc.ProblemRow} */ w) => !w.app && isLostNick(w.name);
+
+/**
+ * LostNodes says whether the programs of lost nodes are safe, and then why the nodes are lost and what to do.
+ * @param {{ deployments: Deployment[] }} props
+ */
+export function LostNodes({ deployments }) {
+  const { loss } = state.cluster;
+  if (!loss) return null;
+  const problems = failures().filter(isAboutLoss);
+  const isHeaded = loss.nodes.length === 1 && problems.length === 1;
+  return html`<section class="wrong loss ${loss.safe ? 'safe' : ''}" aria-label="Lost nodes">
+    <h2><span class=${loss.safe ? 'warn' : 'bad'}><${Icon} name=${loss.safe ? 'alert' : 'cross'} /></span>${loss.text}</h2>
+    <ul class="plain">${isHeaded ? html`<${ProblemCard} w=${problems[0]} deployments=${deployments} isHeaded />`
+      : html`<${Cards} problems=${problems} deployments=${deployments} first=${maxLostNodes} />`}</ul></section>`;
+}
+
 /** @param {{ deployments: Deployment[], programs: Program[] }} props */
 export function Problems({ deployments, programs }) {
   const warnings = state.problems.items.filter((w) => !w.failure);
   const running = deployments.filter((d) => d.rollout.state === 'running');
-  const isWrong = failures().length > 0;
+  const others = failures().filter((w) => !isAboutLoss(w));
+  const isWrong = failures().length > 0 || !!state.cluster.loss;
+  // It goes without saying that a lost node does not report its own problems.
+  const isOnlyLossUnknown = state.problems.known && state.problems.unknown.every(isLostNick);
   return html`${running.map((d) => html`<${RunningDeploy} key=${d.name} d=${d} />`)}
     ${!isWrong && !running.length && html`<${NoFailure} programs=${programs} />`}
-    ${isWrong && html`<section class="wrong" aria-label="What is wrong"><h2>What is wrong</h2><ul class="plain">
-      <${Cards} problems=${failures()} deployments=${deployments} /></ul></section>`}
-    <${UnknownProblems} />
+    ${others.length > 0 && html`<section class="wrong" aria-label="What is wrong"><h2>What is wrong</h2><ul class="plain">
+      <${Cards} problems=${others} deployments=${deployments} /></ul></section>`}
+    ${!isOnlyLossUnknown && html`<${UnknownProblems} />`}
     ${warnings.length > 0 && html`<section class="warnings" aria-label="Warnings"><h2>Warnings</h2><ul class="plain">
       <${Cards} problems=${warnings} deployments=${deployments} /></ul></section>`}`;
 }
