@@ -102,8 +102,9 @@ func TestClusterOverview(t *testing.T) {
 	}
 	tb.click("#nav a", "History")
 	tb.until("the deploys keep their rows", `document.querySelectorAll('.deploy').length === 2`)
-	tb.until("the failover is one row", `T.find('.moments > .failover:first-child summary', 'ran again elsewhere') &&
-		!T.find('.moments > .moment', 'its node was lost') && !T.find('.failover .st.bad')`)
+	tb.until("the failover is one row", `T.find('.failover summary', 'ran again elsewhere') &&
+		!T.find('.moments > .moment', 'its node was lost') && !T.find('.moments > .moment', 'for the failure') &&
+		!T.find('.failover .st.bad')`)
 	tb.pictures("failover-history")
 	tb.click(".failover summary", "node1 was lost")
 	tb.until("the row opens to its steps", `T.find('.failover li', 'node1 is lost') && T.find('.failover li', 'is RUNNING') &&

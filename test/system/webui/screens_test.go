@@ -205,6 +205,8 @@ func (w *world) crowd(n int) string {
 	}
 	cluster := all["cluster"].(map[string]any)
 	cluster["state"], cluster["master"] = "OPERATION", nodes[0].(map[string]any)["id"]
+	lost := nodes[7].(map[string]any)["id"]
+	cluster["loss"] = map[string]any{"nodes": []any{lost}, "text": fmt.Sprint(lost, " is lost; its process runs elsewhere"), "safe": true}
 	all["nodes"], all["applications"] = nodes, apps
 	snapshot, err := json.Marshal(all)
 	w.must(err)

@@ -12,9 +12,13 @@ const maxDuration = 600;
  * @property {Doc.Entry} loss The entry that reports the lost node.
  * @property {Doc.Entry[]} restarts For each process that ran again, the entry that says so.
  * @property {string[]} missing The names of the other processes.
+ * @property {number} began The time at which the loss was first noticed.
  * @property {number} ended The time of the last restart, or of the loss if there is none.
  * @property {Doc.Entry[]} steps
  */
+
+/** @type {(e: Doc.Entry, loss: Doc.Entry) => boolean} */
+const isLostProcess = (e, loss) => e.node === loss.node && e.level === 'bad' && loss.loss.processes.includes(e.process);
 
 /** @type {(loss: Doc.Entry, oldestFirst: Doc.Entry[]) => Failover} */
 function traceFailover(loss, oldestFirst) {
@@ -23,7 +27,10 @@ function traceFailover(loss, oldestFirst) {
   const startsByProcess = Map.groupBy(starts, (e) => e.process);
   const restarts = loss.loss.processes.flatMap((name) => startsByProcess.get(name)?.[0] || []);
   const missing = loss.loss.processes.filter((name) => !startsByProcess.has(name));
-  return { loss, restarts, missing, ended: Math.max(loss.time, ...restarts.map((e) => e.time)), steps: [] };
+  const firstFailure = oldestFirst.find((e) => e.time >= loss.time - maxElection && isLostProcess(e, loss));
+  const began = Math.min(loss.time, firstFailure?.time ?? Infinity);
+  const ended = Math.max(loss.time, ...restarts.map((e) => e.time));
+  return { loss, restarts, missing, began, ended, steps: [] };
 }
 
 /**
@@ -31,13 +38,10 @@ function traceFailover(loss, oldestFirst) {
  * happens to an affected application during the failover counts, unless a user has asked for it.
  * @type {(e: Doc.Entry, failover: Failover) => boolean}
  */
-function isStepOf(e, { loss, missing, ended }) {
-  if (e.user || e.loss || e.span || e.time < loss.time - maxElection || e.time > loss.time + maxDuration) return false;
+function isStepOf(e, { loss, missing, began, ended }) {
+  if (e.user || e.loss || e.span || e.time < began - maxSkew || e.time > loss.time + maxDuration) return false;
   if (e.kind === 'cluster' || e.event === 'master_changed') return e.time <= ended + maxSkew;
-  if (e.node === loss.node && e.level === 'bad' && e.time <= loss.time + maxSkew) {
-    return loss.loss.processes.includes(e.process);
-  }
-  if (e.time < loss.time - maxSkew) return false;
+  if (isLostProcess(e, loss) && e.time <= loss.time + maxSkew) return true;
   return missing.includes(e.process)
     || (e.time <= ended && loss.loss.processes.some((name) => name.split(':')[0] === e.app));
 }

@@ -74,7 +74,7 @@ function describeUp(list, isRunning, isIdle) {
 const LostNode = ({ n }) => html`<div class="went">
   <p><b>Lost ${n.since > 0 && html`at ${formatTime(n.since)}, `}<${Since} t=${n.since} /> ago</b></p>
   ${n.missed && html`<p>${n.missed}</p>`}
-  ${n.held.length === 0 ? html`<p>It ran no processes.</p>`
+  ${n.held.length === 0 ? html`<p>No process is known to have run there.</p>`
     : html`<p>It ran ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) =>
     html`<li key=${name}><${ProcessLink} name=${name} /> ${describeFate(findProcess(name))}</li>`)}</ul>`}</div>`;
 
