@@ -119,10 +119,11 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 	}
 	apps := []ops.App{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		app := newApp(name, view.ProgramsOf(name), list, client)
+		members := doctor.Members{Programs: view.ProgramsOf(name)}
 		if isNamed {
-			addManaged(&app, view, list, client)
+			members.Managed = listing.VisibleManaged(view, client, name)
 		}
+		app := newApp(name, members, view, list, client)
 		switch {
 		case len(app.Programs) > 0:
 			apps = append(apps, app)
@@ -155,11 +156,12 @@ func visibleApplications(view *cluster.View, client caller.Caller) (names []stri
 	return names
 }
 
-// newApp describes an application by those of its programs that the caller may see.
-func newApp(name string, programs []*cluster.ProgramView, list doctor.List, client caller.Caller) ops.App {
+// newApp describes an application by the replicas that the caller may see, and by the given managed processes. Each of
+// these processes becomes a program of its own.
+func newApp(name string, members doctor.Members, view *cluster.View, list doctor.List, client caller.Caller) ops.App {
 	app := ops.App{Name: name, Unknown: list.Unknown}
 	var visible []*cluster.ProgramView
-	for _, p := range programs {
+	for _, p := range members.Programs {
 		replicas, isVisible := listing.VisibleReplicas(client, p)
 		if !isVisible {
 			continue
@@ -179,8 +181,11 @@ func newApp(name string, programs []*cluster.ProgramView, list doctor.List, clie
 		program.Health, program.Problem = list.Health(&reduced)
 		app.Programs = append(app.Programs, program)
 	}
+	for _, p := range members.Managed {
+		app.Programs = append(app.Programs, newManagedProgram(view, p, list))
+	}
 	problems := list.OfApp(name)
-	health := doctor.JudgeApp(visible, problems)
+	health := doctor.JudgeApplication(doctor.Members{Programs: visible, Managed: members.Managed}, problems)
 	app.Health, app.State = string(health), health.State()
 	app.Problems = listing.Problems(problems)
 	return app

@@ -77,23 +77,6 @@ func newManagedStatus(p *cluster.ProcessView, c listing.Copy, now time.Time) ops
 	}
 }
 
-// addManaged adds the managed processes that the caller may see to an application, each as a program of its own, and
-// updates the health of the application.
-func addManaged(app *ops.App, view *cluster.View, list doctor.List, client caller.Caller) {
-	processes := listing.VisibleManaged(view, client, app.Name)
-	if len(processes) == 0 {
-		return
-	}
-	health := doctor.JudgeManaged(processes, list.OfApp(app.Name))
-	if len(app.Programs) > 0 {
-		health = health.Combine(doctor.AppHealth(app.Health))
-	}
-	app.Health, app.State = string(health), health.State()
-	for _, p := range processes {
-		app.Programs = append(app.Programs, newManagedProgram(view, p, list))
-	}
-}
-
 func newManagedProgram(view *cluster.View, p *cluster.ProcessView, list doctor.List) ops.AppProgram {
 	program := ops.AppProgram{Name: p.Namespec.Process, IsManaged: true, NextRun: doctor.NextRunOf(p)}
 	program.Health, program.Problem = list.ManagedHealth(view, p)

@@ -6,10 +6,10 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// AppHealth is the one word that all front ends show for the condition of an app.
+// AppHealth is the one word that all front ends show for the condition of an application.
 type AppHealth string
 
-// An app has the first of these values that applies.
+// An application has the first of these values that applies.
 const (
 	AppDeploying AppHealth = "deploying"
 	AppDown      AppHealth = "down"
@@ -26,9 +26,31 @@ func (h AppHealth) State() string {
 	return string(h)
 }
 
-// Combine returns the overall health of an application, given the health h of one part and the health other of the
+// Members are the parts of an application, by who decides where they run.
+type Members struct {
+	Programs []*cluster.ProgramView // the programs with replicas
+	Managed  []*cluster.ProcessView // the processes that rules place
+	// Unmanaged are the processes that each node starts by itself. Beside other members, only their problems count.
+	Unmanaged []*cluster.ProcessView
+}
+
+// JudgeApplication returns the health of an application of any kind, for `supervisorctl apps` and the dashboard. An
+// application without members is down, as after a failed first deploy.
+func JudgeApplication(m Members, problems []Problem) AppHealth {
+	switch {
+	case len(m.Managed) > 0 && len(m.Programs) > 0:
+		return JudgeManaged(m.Managed, problems).combine(JudgeApp(m.Programs, problems))
+	case len(m.Managed) > 0:
+		return JudgeManaged(m.Managed, problems)
+	case len(m.Programs) == 0 && len(m.Unmanaged) > 0:
+		return judgeUnmanaged(m.Unmanaged, problems)
+	}
+	return JudgeApp(m.Programs, problems)
+}
+
+// combine returns the overall health of an application, given the health h of one part and the health other of the
 // rest.
-func (h AppHealth) Combine(other AppHealth) AppHealth {
+func (h AppHealth) combine(other AppHealth) AppHealth {
 	switch {
 	case h == other, other == AppStopped:
 		return h

@@ -27,6 +27,27 @@ func JudgeManaged(processes []*cluster.ProcessView, problems []Problem) AppHealt
 	return AppStopped
 }
 
+// judgeUnmanaged is like [JudgeManaged] for processes without a desired state. Such a process should run if its node
+// has started it, or if its failure is listed as an error.
+func judgeUnmanaged(processes []*cluster.ProcessView, problems []Problem) AppHealth {
+	has := func(test func(*cluster.ProcessView) bool) bool { return slices.ContainsFunc(processes, test) }
+	hasError := slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == Error })
+	isLacking := func(p *cluster.ProcessView) bool {
+		shouldRun := p.State.IsRunning() || hasError && Failed(p.Shown, p.Expected)
+		return shouldRun && !p.RunsOnSchedule() && !isServing(p)
+	}
+	isActive := func(p *cluster.ProcessView) bool { return len(p.Running) > 0 || NextRunOf(p) != 0 }
+	switch {
+	case has(isLacking) && !has(isServing):
+		return AppDown
+	case has(isLacking), hasError:
+		return AppDegraded
+	case has(isActive):
+		return AppOK
+	}
+	return AppStopped
+}
+
 // ManagedHealth is like [List.Health] for a managed process.
 func (l List) ManagedHealth(view *cluster.View, p *cluster.ProcessView) (health, problemKey string) {
 	if problems := l.OfProcess(p.Namespec.String()); len(problems) > 0 {

@@ -35,6 +35,48 @@ func TestJudgeManaged(t *testing.T) {
 	}
 }
 
+func TestJudgeApplication(t *testing.T) {
+	type processes = []*cluster.ProcessView
+	var (
+		running  = &cluster.ProcessView{State: process.Running, Running: []string{"n1"}}
+		starting = &cluster.ProcessView{State: process.Starting, Running: []string{"n1"}}
+		failed   = &cluster.ProcessView{State: process.Fatal, Shown: process.Fatal}
+		stopped  = &cluster.ProcessView{}
+		missing  = &cluster.ProcessView{Desired: true}
+		job      = &cluster.ProcessView{
+			Shown: process.Exited,
+			Infos: []cluster.ProcessAt{{Info: &cluster.ProcessInfo{Job: true, NextRun: 1}}},
+		}
+		ready = []*cluster.ProgramView{{Replicas: []cluster.ReplicaView{{Progress: cluster.ReplicaReady}}}}
+	)
+	for name, tt := range map[string]struct {
+		members  Members
+		hasError bool
+		want     AppHealth
+	}{
+		"no members":                    {want: AppDown},
+		"replicas":                      {members: Members{Programs: ready}, want: AppOK},
+		"rules":                         {members: Members{Managed: processes{missing}}, want: AppDown},
+		"replicas and rules":            {members: Members{Programs: ready, Managed: processes{missing}}, want: AppDegraded},
+		"replicas and a local start":    {members: Members{Programs: ready, Unmanaged: processes{starting}}, want: AppOK},
+		"a local program runs":          {members: Members{Unmanaged: processes{running, stopped}}, want: AppOK},
+		"a local program is stopped":    {members: Members{Unmanaged: processes{stopped}}, want: AppStopped},
+		"a local program still starts":  {members: Members{Unmanaged: processes{starting}}, want: AppDown},
+		"a local program has failed":    {members: Members{Unmanaged: processes{failed}}, hasError: true, want: AppDown},
+		"one of two has failed":         {members: Members{Unmanaged: processes{running, failed}}, hasError: true, want: AppDegraded},
+		"a local job waits":             {members: Members{Unmanaged: processes{job}}, want: AppOK},
+		"a local job's last run failed": {members: Members{Unmanaged: processes{job}}, hasError: true, want: AppDegraded},
+	} {
+		var problems []Problem
+		if tt.hasError {
+			problems = []Problem{{Severity: Error}}
+		}
+		if got := JudgeApplication(tt.members, problems); got != tt.want {
+			t.Errorf("%s: got %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
 // An update replaces the process of a step with one that has never run. The cluster remembers the success.
 func TestStepStaysFinishedAfterItsNodeForgetsTheRun(t *testing.T) {
 	set, problems := rules.Parse("rules.xml", []byte(`<root><application name="setup"><programs>
