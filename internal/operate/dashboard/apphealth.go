@@ -7,25 +7,41 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// HealthByApp holds the health of each application that ops.apps describes. A published map is never changed.
+// HealthByApp holds the health of each application. A published map is never changed.
 type HealthByApp map[string]doctor.AppHealth
 
-// unknownHealth stands in while the node does not know which replicas run, and ops.apps would fail.
+// unknownHealth stands in while the node does not know which replicas and managed processes run, and ops.apps would
+// fail.
 const unknownHealth doctor.AppHealth = "unknown"
 
-func judgeApps(v *cluster.View, found doctor.List) HealthByApp {
-	health := HealthByApp{}
-	for _, p := range v.Programs {
-		health[p.Name.Group] = unknownHealth
-	}
-	if v.CheckFromDistribution() == nil {
-		for name := range health {
-			health[name] = doctor.JudgeApp(v.ProgramsOf(name), found.OfApp(name))
+// judgeApps takes the processes from shown, and the programs with replicas from scheduler. The two Views differ on a
+// standalone supervisor.
+func judgeApps(shown, scheduler *cluster.View, found doctor.List) HealthByApp {
+	members := map[string]doctor.Members{}
+	for _, p := range found.Problems {
+		if p.Check == doctor.Deploy && found.HasFailedDeploy(p.App) {
+			members[p.App] = doctor.Members{}
 		}
 	}
-	for _, p := range found.Problems {
-		if p.Check == doctor.Deploy && health[p.App] == "" && found.HasFailedDeploy(p.App) {
-			health[p.App] = doctor.JudgeApp(nil, found.OfApp(p.App))
+	for _, a := range shown.Applications {
+		if a.Rules.Managed {
+			members[a.Name] = doctor.Members{Managed: shown.ManagedProcessesOf(a.Name)}
+		} else {
+			members[a.Name] = doctor.Members{Unmanaged: a.Processes}
+		}
+	}
+	for _, p := range scheduler.Programs {
+		m := members[p.Name.Group]
+		m.Programs = append(m.Programs, p)
+		members[p.Name.Group] = m
+	}
+	isPlacementKnown := scheduler.CheckFromDistribution() == nil
+	health := HealthByApp{}
+	for name, m := range members {
+		if !isPlacementKnown && len(m.Programs)+len(m.Managed) > 0 {
+			health[name] = unknownHealth
+		} else {
+			health[name] = doctor.JudgeApplication(m, found.OfApp(name))
 		}
 	}
 	return health
@@ -36,7 +52,7 @@ func (d *Dashboard) publishHealth() {
 	if d.cfg.Replicas == nil {
 		return
 	}
-	health := judgeApps(d.cfg.Replicas(), d.found)
+	health := judgeApps(d.view, d.cfg.Replicas(), d.found)
 	if !maps.Equal(health, d.health) {
 		d.health = health
 		d.stream.publish("change", Change{Now: now(), Health: health})

@@ -36,7 +36,7 @@ func testAppVersions(t *testing.T, w *world, dir string, open func(t *testing.T,
 	tb.until("the failed version has its commit, whose markup stays text",
 		`/[0-9a-f]{7} Add <b>currency<.b> w+…/.test(T.find('.versions li', 'v4').innerText) && !T.find('.commit b')`)
 	tb.until("only the version in use had uncommitted changes",
-		`T.find('.head .commit', 'uncommitted changes') && document.querySelectorAll('.versions .commit .badge').length === 1`)
+		`T.find('.appsummary .commit', 'uncommitted changes') && document.querySelectorAll('.versions .commit .badge').length === 1`)
 	tb.usable("app")
 	tb.pictures("app")
 	testUsageSums(t, tb)

@@ -118,7 +118,7 @@ func testSixLogs(t *testing.T, b *browser, w *world) {
 	tb.deed(loose, "start")
 	tb.until("it can act", `T.state('loose') === 'RUNNING'`)
 	logs[5].until("the latest log is live", `T.live()`)
-	logs[0].until("the first log asks now and then", `T.text('.lamp') === 'every 5 s' && T.find('#nav li', 'loose').innerText.includes('RUNNING')`)
+	logs[0].until("the first log asks now and then", `T.text('.lamp') === 'every 5 s' && T.find('#nav li', 'loose').querySelector('.st').innerText === 'ok'`)
 	// Used again, it goes on where it was.
 	n := get[int](logs[0], `document.querySelectorAll('.l').length`)
 	get[bool](logs[0], `dispatchEvent(new Event('focus'))`)

@@ -85,7 +85,7 @@ func TestOutage(t *testing.T) {
 	tb.visit(h.site + "ui/apps/store")
 	w.nodes[1].Kill()
 	w.nodes[2].Kill()
-	tb.until("a dead node is not green", `T.find('.turns li:not(.good)', 'node_c').innerText.includes('now down')`)
+	tb.until("a dead node is not green", `T.find('.turns li:not(.good)', 'node_c') && T.find('.appsummary', 'node_c are lost')`)
 	tb.until("neither is a job without a majority", `T.find('.chip.warn', 'report_0') &&
 		T.find('[aria-label=Replicas] .warn', 'blocked')`)
 	tb.pictures("minority")

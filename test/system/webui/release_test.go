@@ -28,14 +28,14 @@ func testRelease(t *testing.T, w *world, tb *tab) {
 	tb.until("the name is unknown before the first deploy", `T.find('.empty', 'There is no application')`)
 	h.admin(t, "", deployArgs("echo one")...)
 	h.admin(t, "", deployArgs("echo two")...)
-	tb.until("the page shows the release", `T.text('.head .version') === 'version 2'`)
+	tb.until("the page shows the release", `T.text('.appsummary .version') === 'version 2'`)
 	tb.until("the name of a program selects its processes", `T.rows().length === 4 && T.find('main th', 'worker_3')`)
 
 	tb.click("[data-do=use]", "Use 1")
 	tb.until("the dialog names both versions", `T.find('dialog[open]', 'Version 2 is replaced by version 1')`)
 	tb.agree()
 	tb.toast("done", "release 1 of site is in use")
-	tb.until("the first version has no predecessor", `T.text('.head .version') === 'version 1' &&
+	tb.until("the first version has no predecessor", `T.text('.appsummary .version') === 'version 1' &&
 		T.find('[data-do=rollback][aria-disabled]')`)
 
 	deploy := h.adminCommand(t, deployArgs(gatedPrepare)...)

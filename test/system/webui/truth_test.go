@@ -79,7 +79,7 @@ func TestTruth(t *testing.T) {
 	w.until("the metrics tell that it flaps", flaps("1"))
 	tb.until("the first page tells that it flaps, why, and what it has written", `(() => { const l = T.find('.wrong li', 'flapper'); return l && ['FLAPPING', 'restarted automatically', 'exit status 7', 'cannot reach the queue'].every((s) => l.innerText.includes(s)) && l.querySelector('[data-do=stop]'); })()`)
 	for what, expression := range map[string]string{
-		"the map": `T.find('.map .chip.warn', 'flapper')`, "the list of applications": `T.find('#nav li', 'flapper')?.innerText.includes('1 flapping')`,
+		"the map": `T.find('.map .chip.warn', 'flapper')`, "the list of applications": `/degraded|down/.test(T.find('#nav li', 'flapper')?.innerText)`,
 		"the top": `T.find('#top .counts a', '1 flapping')`, "the title": `document.title.startsWith('(2!)')`,
 	} {
 		tb.until(what+" shows it", expression)
@@ -133,7 +133,7 @@ func TestTruthAlone(t *testing.T) {
 	w := newWorld(t, 0, troubled+broken)
 	w.nodes[0].comes("broken", "FATAL")
 	tb := b.open(t, w.nodes[0].site+"ui/")
-	tb.until("the list of applications does", `T.find('#nav li', 'broken')?.innerText.includes('1 failed') && T.find('#nav li', 'broken').querySelector('.bad')`)
+	tb.until("the list of applications does", `T.find('#nav li', 'broken')?.innerText.includes('down') && T.find('#nav li', 'broken').querySelector('.bad')`)
 	tb.until("the first page does", `(() => { const l = T.find('.wrong li', 'broken'); return l && ['FATAL', 'exit status 4', 'no disk'].every((s) => l.innerText.includes(s)) && l.querySelector('[data-do=start]'); })()`)
 	w.nodes[0].call("supervisor.startProcess", "missing", true) // a failure, as it should be
 	w.nodes[0].must("supervisor.startProcess", "needy", false)
@@ -155,7 +155,7 @@ func TestUnhealthy(t *testing.T) {
 		"the first page tells that it is unhealthy, and why": `(() => { const l = T.find('.wrong li', 'hangs'); return l && ['UNHEALTHY', '/nowhere'].every((s) => l.innerText.includes(s)) && l.querySelector('[data-do=restart]'); })()`,
 		"the failed job has no tick":                         `T.find('.wrong li', 'nightly')?.querySelector('.st.bad')`,
 		"the top counts it":                                  `T.find('#top .counts a', '1 unhealthy')`,
-		"the list of applications shows it":                  `T.find('#nav li', 'hangs')?.innerText.includes('1 unhealthy')`,
+		"the list of applications shows it":                  `T.find('#nav li', 'hangs')?.innerText.includes('down')`,
 	} {
 		tb.until(what, expression)
 	}

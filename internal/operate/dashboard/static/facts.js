@@ -94,16 +94,13 @@ export const isIdleCopy = (c) => ['STOPPED', 'EXITED'].includes(c.state) && c.ne
 // isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
 export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
 
-// healthOf returns the daemon's word for an app: ok, degraded, down, stopped or deploying. An application without
-// replicas has none, and shows the state and the operational status of Supvisors.
+// healthOf returns the daemon's word for an application: ok, degraded, down, stopped, deploying or unknown. The daemon
+// withholds the word from a user who may access only a part of the application.
 export const healthOf = (/** @type {string} */ name) => state.health.get(name);
 
-/** @param {Doc.Application} a */
-export function appDisplayState(a) {
-  if (healthOf(a.name)) return healthOf(a.name);
-  if (state.rollouts.get(a.name)?.state === 'running') return 'DEPLOYING';
-  return a.state === 'STOPPED' && a.processes.every(isIdleJob) ? 'SCHEDULED' : a.state;
-}
+// describeOperationalStatus returns the failure that the rules define for an application, or "" if it has none.
+export const describeOperationalStatus = (/** @type {Doc.Application} */ a) =>
+  (a.verdict ? `${a.major ? 'Major' : 'Minor'} failure: ${a.verdict}` : '');
 
 // copyDisplayState and displayState return the state to show. FLAPPING and UNHEALTHY take precedence over
 // RUNNING.
@@ -148,6 +145,8 @@ export function exclusiveJobNode(p) {
 export const isServing = (n) => n?.state === 'RUNNING';
 /** @type {(n: Doc.Node) => boolean} */
 export const isLost = (n) => n.lost;
+// isNodeDown takes a nick or an identifier. It returns false for a node that is not in the cluster.
+export const isNodeDown = (/** @type {string} */ name) => !!findNode(name) && !isServing(findNode(name));
 /** @param {Doc.Node} n */
 export function nodeDisplayState(n) {
   if (n.drained) {
@@ -181,30 +180,6 @@ export function countCopies(p) {
 export function hostLoad(n) {
   const all = state.nodes.filter((o) => n.machine && o.machine === n.machine);
   return all.length > 1 ? all.reduce((sum, o) => sum + o.load, 0) : null;
-}
-
-// appProblem returns the worst problem of an application as [icon, colour, text], or null if there is none.
-// It also returns null for an app, whose word covers its problems.
-/** @param {Doc.Application} a */
-export function appProblem(a) {
-  if (healthOf(a.name)) return null;
-  if (a.major) return ['cross', 'bad', 'major failure'];
-  if (a.minor) return ['alert', 'warn', 'minor failure'];
-  const problems = problemsOfApp(a.name).filter((w) => w.failure);
-  if (!problems.length) return null;
-  const [{ check }] = problems;
-  const failed = a.processes.filter(isFailed).length;
-  if (failed) return ['cross', 'bad', `${failed} failed`];
-  if (check !== 'flapping' && check !== 'unhealthy') return ['alert', 'warn', 'degraded'];
-  return [...stateStyle(check.toUpperCase()), `${problems.filter((w) => w.check === check).length} ${check}`];
-}
-
-// appStatus returns the operational status of an application as [icon, colour, text].
-/** @type {(a: Doc.Application) => string[]} */
-export function appStatus(a) {
-  if (healthOf(a.name)) return [...stateStyle(healthOf(a.name)), ''];
-  const isComplete = !a.processes.some((p) => p.awaited) && state.problems.known;
-  return appProblem(a) || [...stateStyle(appDisplayState(a)), a.state === 'RUNNING' && isComplete ? 'operational' : ''];
 }
 
 export function countStates() {

@@ -1,9 +1,8 @@
 // This module draws the menu. The pages for every day come first, and those that are seldom needed last.
-import { html, Icon, State } from './ui.js';
-import { findApp, state, useStore } from './store.js';
+import { html, Health, Icon, State } from './ui.js';
+import { state, useStore } from './store.js';
 import { pagePath, useRoute } from './router.js';
-import { appDisplayState, appProblem, countStates, currentUser, hasRules, healthOf, isAdmin, isLost,
-  nodeDisplayState } from './facts.js';
+import { countStates, currentUser, hasRules, isAdmin, isLost, nodeDisplayState } from './facts.js';
 import { deployedNames } from './apps.js';
 
 export const toggleMenu = (open) => document.documentElement.classList.toggle('menu', open);
@@ -19,14 +18,8 @@ export function Menu() {
   const link = (path, name, icon, count = 0) => html`<${Item} path=${[path]} name=${name} icon=${icon}
     isCurrent=${(page === 'events' ? 'history' : page) === path && !args.length}>
     ${count > 0 && html`<span class="n muted">${count}</span>`}<//>`;
-  const app = (/** @type {string} */ name) => {
-    const a = findApp(name);
-    const word = a ? appDisplayState(a) : healthOf(name);
-    const problem = a && appProblem(a);
-    return html`<${Item} key=${name} path=${['apps', name]} name=${name} icon="box"
-      isCurrent=${page === 'apps' && args[0] === name}>
-      ${word && html`<${State} word=${word} kind=${problem} as=${problem?.[2]} />`}<//>`;
-  };
+  const app = (/** @type {string} */ name) => html`<${Item} key=${name} path=${['apps', name]} name=${name} icon="box"
+    isCurrent=${page === 'apps' && args[0] === name}><${Health} name=${name} /><//>`;
   const node = (/** @type {Doc.Node} */ n) => html`<${Item} key=${n.id} path=${['nodes', n.nick]} name=${n.nick}
     icon=${n.id === state.cluster.master ? 'star' : 'server'}
     isCurrent=${page === 'nodes' && [n.nick, n.id].includes(args[0])}>

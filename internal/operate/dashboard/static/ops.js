@@ -4,7 +4,7 @@ import { html, Button, AppLink, Empty, Failure, NodeLink, ProcessLink, State, me
   useFetch } from './ui.js';
 import { findApp, nick, findNode, findProcess, notify, state, useStore } from './store.js';
 import { get, joinNames, pagePath } from './router.js';
-import { appStatus, stateStyle, appProblem, displayState, healthOf } from './facts.js';
+import { stateStyle, displayState, healthOf } from './facts.js';
 import { stripAnsi } from './ansi.js';
 
 /**
@@ -53,8 +53,7 @@ export const WhyButton = ({ name, word, colour = stateStyle(word)[1], full = fal
   && html`<${Button} bare=${!full} icon="what" name="why" label=${full ? 'Why?' : `Why is ${name} ${word}?`}
   onClick=${() => { subject = { name, word }; notify('why'); }} />`;
 
-export const AppWhyButton = ({ a }) => html`<${WhyButton} name=${a.name} word=${healthOf(a.name)
-  || a.state + (appProblem(a) ? ` (${appProblem(a)[2]})` : '')} colour=${appStatus(a)[1]} />`;
+export const AppWhyButton = ({ a }) => healthOf(a.name) && html`<${WhyButton} name=${a.name} word=${healthOf(a.name)} />`;
 
 /** @type {{ name: string, word: string } | null} */
 let subject = null;
@@ -72,7 +71,8 @@ function Reason({ name, word }) {
   useLayoutEffect(() => { ref.current.showModal(); }, []);
   const a = !findProcess(name) && !findNode(name) && findApp(name);
   const unhealthy = a ? a.processes.filter((p) => stateStyle(displayState(p))[1] !== 'good') : [];
-  const isDeployedApp = healthOf(name) && state.rollouts.has(name); // The daemon explains such an app as a whole.
+  // The daemon explains a deployed app as a whole.
+  const isDeployedApp = a && a.processes.some((p) => p.replica) && state.rollouts.has(name);
   const past = findProcess(name) ? { name } : a ? { app: name } : { node: name };
   return html`<dialog class="why" ref=${ref} aria-labelledby="why" onClose=${() => { subject = null; notify('why'); }}
     onClick=${(e) => e.target.closest('a') && ref.current.close()}>

@@ -131,9 +131,13 @@ export function ProblemCard({ w, deployments, isBare, isHeaded }) {
       <${UndoButton} key="undo" w=${w} deployments=${deployments} /></div></li>`;
 }
 
-// UnknownProblems says which part of the list is not known, if any.
-export function UnknownProblems() {
-  const { known, unknown } = state.problems;
+/**
+ * UnknownProblems says which part of the list is not known, if any. It omits the nodes that the page explains elsewhere.
+ * @param {{ isExplained?: (node: string) => boolean }} props
+ */
+export function UnknownProblems({ isExplained }) {
+  const { known } = state.problems;
+  const unknown = state.problems.unknown.filter((node) => !isExplained?.(node));
   if (known && !unknown.length) return null;
   return html`<p class="note unknown"><${State} word="unknown" as="Unknown" />${' '}
     ${known ? `There may be further problems on ${unknown.join(', ')}.` : 'The checks have not finished yet.'}</p>`;

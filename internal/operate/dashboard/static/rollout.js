@@ -1,7 +1,7 @@
 // This module shows the roll-out of a set or a release. Its texts quote program output and must be sanitized.
 import { html, NodeLink, State } from './ui.js';
-import { findNode, useStore } from './store.js';
-import { isServing, stateStyle } from './facts.js';
+import { useStore } from './store.js';
+import { isNodeDown, stateStyle } from './facts.js';
 import { stripAnsi } from './ansi.js';
 import { UserLink, sanitize } from './ops.js';
 
@@ -29,17 +29,30 @@ const nodeStyles = {
 function Progress({ r, isFailing }) {
   useStore('cluster');
   return html`<ol class="turns">${r.progress.map(({ node, state }) => {
-    const isDown = findNode(node) && !isServing(findNode(node));
+    const isDown = isNodeDown(node);
     const [icon, tone] = stateStyle(state === 'changed' && r.failing.length ? 'warn' : nodeStyles[state]);
     const colour = tone === 'good' && (isDown || isFailing) ? 'idle' : tone;
     return html`<li class=${colour}><b>${node}</b>
       <${State} word=${state === 'healthy' ? 'passed' : state.replace('_', ' ')} kind=${[icon, colour]} />
-      ${isDown && html` <${State} word="bad" as="now down" />`}</li>`;
+      ${isDown && r.state === 'running' && html` <${State} word="bad" as="now down" />`}</li>`;
   })}</ol>`;
 }
 
 const Output = ({ label, lines }) => lines.length > 0
   && html`<pre class="tail" tabindex="0" role="log" aria-label=${label}>${cleanOutput(lines.join('\n'))}</pre>`;
+
+/**
+ * remarks returns the notes that add something to Progress: warnings, results, and the waits that may still last. A
+ * node of an earlier release sends no kinds, so its notes appear only in the log.
+ * @param {Doc.Rollout} r
+ */
+function remarks(r) {
+  const notes = r.notes || [];
+  const isCurrent = (/** @type {Doc.Note} */ n) => r.state === 'running' && n === notes.findLast((x) => x.node === n.node);
+  const line = (/** @type {string} */ node, /** @type {string} */ text) => (node ? `${node}: ${text}` : text);
+  return notes.filter((n) => n.kind === 'message' || (['wait', 'failed_check'].includes(n.kind) && isCurrent(n)))
+    .filter((n) => line(n.node, n.text) !== r.cause).map((n) => line(n.node, n.display || n.text));
+}
 
 /** @param {{ failure: Doc.Failure, tone: string }} props */
 const FailureNote = ({ failure: { cause, output, advice }, tone }) => html`<div class="note sentence ${tone}">
@@ -54,5 +67,7 @@ const FailureNote = ({ failure: { cause, output, advice }, tone }) => html`<div 
 export const Rollout = ({ r, title, failure = r.failure, output = [], isFailing }) => html`<div class="rollout">
   <${RolloutFacts} r=${r} title=${title} /><${Progress} r=${r} isFailing=${isFailing} />
   ${failure && html`<${FailureNote} failure=${failure} tone=${r.state === 'failed' ? 'bad' : 'warn'} />`}
-  <${Output} label=${title} lines=${r.lines.filter((line) => line !== r.cause)} />
-  <${Output} label="Output of the commands" lines=${output.map((line) => `${line.node} | ${line.text}`)} /></div>`;
+  ${remarks(r).map((text) => html`<p class="remark">${cleanOutput(text)}</p>`)}
+  <${Output} label="Output of the commands" lines=${output.map((line) => `${line.node} | ${line.text}`)} />
+  ${r.lines.length > 0 && html`<details><summary>Technical log</summary>
+    <${Output} label=${title} lines=${r.lines.filter((line) => line !== r.cause)} /></details>`}</div>`;

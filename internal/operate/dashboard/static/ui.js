@@ -2,7 +2,7 @@
 import { html, useLayoutEffect, useReducer, useRef, useState, Component } from './vendor/standalone.module.js';
 import { listen, now, nick, findNode } from './store.js';
 import { pagePath, updateQuery } from './router.js';
-import { readOnly, strategies, stateStyle } from './facts.js';
+import { healthOf, readOnly, strategies, stateStyle } from './facts.js';
 
 export { html };
 
@@ -58,6 +58,9 @@ export const State = ({ word, as = word, kind }) => {
   const [icon, colour] = kind || stateStyle(word);
   return html`<span class="st ${colour}"><${Icon} name=${icon} />${as}</span>`;
 };
+
+// Health shows the one word for the state of an application.
+export const Health = ({ name }) => healthOf(name) && html`<${State} word=${healthOf(name)} />`;
 
 // Button draws a button. If mutates is set, the button changes the cluster and is hidden from read-only users.
 // If disabledBy gives a reason, the button is inactive and shows the reason, but can still get the focus.

@@ -1,5 +1,5 @@
 // This module charts the CPU and memory of an application's programs, wherever their processes have run.
-import { html, Choice, nodeNames } from '../ui.js';
+import { html, Choice } from '../ui.js';
 import { findProcess, state } from '../store.js';
 import { get, joinNames, updateQuery } from '../router.js';
 import { isJob, isServing } from '../facts.js';
@@ -86,8 +86,7 @@ export function AppCharts({ name, a, versions, query }) {
   const programs = processes.filter((p) => !isJob(p)).map((p) => p.program);
   const sums = value?.usages.length > 0 && sumByProgram(value.usages, programs);
   const marks = sums && deployMarks(deploys, versions.filter((v) => v.since >= value.usages[0].from));
-  const down = state.nodes.filter((n) => !isServing(n)).map((n) => n.id);
-  const gaps = [...(down.length ? [`no data from ${nodeNames(down)}`] : []), ...(value?.failures || [])];
+  const gaps = value?.failures || [];
   const chart = (title, unit, data) => html`<${Chart} equal title=${title} unit=${unit} names=${sums.names}
     data=${fitTimes(data, marks, sums.step)} marks=${marks} step=${sums.step} />`;
   return html`<section class="appcharts" aria-label="Usage"><div class="row"><h2>Usage</h2>

@@ -1,100 +1,87 @@
-// This page shows an application, app or release: its state, replicas, versions, starts and stops, and processes.
-import { useLayoutEffect } from '../vendor/standalone.module.js';
-import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound, nodeNames,
-  Panel, formatDuration, formatTime } from '../ui.js';
-import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
+// This page shows an application of any kind, or a release. Its sections always have the same order: actions, state,
+// processes, charts, configuration and history. A section that does not apply is absent.
+import { html, Button, Head, Health, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound,
+  nodeNames, Panel } from '../ui.js';
+import { useStore, findApp, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
-import { copyStyle, copyDisplayState, isFailed, appStatus, appProblem, isUp, processStyle, stateStyle,
-  displayState, appDisplayState, hasRules, healthOf } from '../facts.js';
-import { OwnProblems, UnknownProblems } from '../problem.js';
+import { copyStyle, copyDisplayState, isFailed, isUp, processStyle, displayState, hasRules } from '../facts.js';
+import { OwnProblems } from '../problem.js';
 import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
-import { Commit } from '../commit.js';
 import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton, RollingRestartButton, isAppService } from '../appactions.js';
 import { AppCharts } from './appcharts.js';
+import { AppRules } from './apprules.js';
+import { AppSummary } from './appsummary.js';
 import { LatestRollout, problemsWithOutput } from './deployment.js';
 import { Data } from './data.js';
 import { Domains } from './domains.js';
 import { Replicas } from './replicas.js';
 import { Secrets } from './secrets.js';
+import { Sequences } from './sequences.js';
 import { AppFile, Versions, useVersions } from './versions.js';
 import { NodesOf, describeProcess } from './processes.js';
 
+/** @import { Program } from '../apps.js' */
+
+const followsRules = (/** @type {Doc.Application} */ a) => state.cluster.clustered && a.managed;
+
 export function ApplicationPage({ args: [name], query }) {
-  useStore('cluster', 'sequences');
+  useStore('cluster');
+  // A release need not have a group of its name, and an app that is scaled to 0 has no processes. Then a is undefined.
   const a = findApp(name);
-  useLayoutEffect(() => {
-    get('sequences', { app: name }).then((r) => r.sequences.forEach(addSequence), () => {});
-  }, [name]);
   const { deployments, error } = useDeployments();
   const d = deployments.find((x) => x.name === name);
   const { versions, isApp, error: versionsError } = useVersions(d);
   const loaded = usePrograms();
   const programs = (loaded.value || []).filter((p) => p.group === name);
   if (!a && !d && !programs.length) return html`<${Missing} name=${name} programs=${loaded} />`;
-  const rollback = d && html`<${RollbackButton} d=${d} />`;
-  const version = d?.current && html`<b class="version">version ${d.current.number}</b>
-    <${Commit} commit=${d.current.commit} />`;
-  const panels = html`<${OwnProblems} problems=${problemsWithOutput(name, d?.rollout.failure)} /><${UnknownProblems} />
+  const processes = (a || d)?.processes || [];
+  // Replicas have their own table, unless their programs could not be loaded.
+  const unlisted = processes.filter((p) => !a || !p.replica || (loaded.error && !programs.length));
+  // Roll back comes last, because only a later response tells whether the user gets that button.
+  const acts = html`${a && html`<${Actions} a=${a} programs=${programs} isLoading=${!loaded.value && !loaded.error}
+    query=${query} />`}${d && html`<${RollbackButton} d=${d} />`}`;
+  return html`<${Head} kind="application" title=${name} acts=${acts}>
+      <${Health} name=${name} />${a && html`<${AppWhyButton} a=${a} />`}
+      ${a && !a.managed && hasRules() && !processes.some((p) => p.replica)
+        && html`<span class="badge">not managed by the rules</span>`}<//>
+    <${AppSummary} name=${name} a=${a} processes=${processes} programs=${programs} version=${d?.current} />
+    <${OwnProblems} problems=${problemsWithOutput(name, d?.rollout.failure)} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
-    ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}
+    ${unlisted.length > 0 && html`<${Processes} name=${name} processes=${unlisted} query=${query} />`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
+    ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}
+    ${(a || isApp || programs.length > 0)
+      && html`<${AppCharts} name=${name} a=${a} versions=${versions} query=${query} />`}
+    ${a && followsRules(a) && html`<${AppRules} a=${a} />`}
     ${isApp && d && html`<div class="panels">
       ${programs.length > 0 && html`<${Data} d=${d} summary=${programs[0].data} />`}<${Secrets} name=${name} /></div>`}
-    ${(isApp || programs.length > 0) && html`<${AppCharts} name=${name} a=${a} versions=${versions} query=${query} />`}
     ${d && html`<div class="panels">
       <${LatestRollout} d=${d} />
       <${Versions} d=${d} versions=${versions} error=${error || versionsError} /></div>`}
-    ${isApp && versions.length > 0 && html`<${AppFile} d=${d} versions=${versions} query=${query} />`}`;
-  // A release need not have a group of its name, and an app that is scaled to 0 has no processes.
-  if (!a) {
-    return html`<${Head} kind="beside" title=${name} acts=${rollback}>${version}
-      ${healthOf(name) && html`<${State} word=${healthOf(name)} />`}<//>${panels}
-      ${d?.processes.length > 0 && html`<${Processes} name=${name} processes=${d.processes} query=${query} />`}`;
-  }
-  const strategy = query.strategy || a.strategy;
-  const clustered = state.cluster.clustered && a.managed;
-  const unlisted = a.processes.filter((p) => !p.replica || (loaded.error && !programs.length));
-  const sequences = unlisted.length ? [...(state.sequences.get(name) || [])].reverse() : [];
-  const lanes = (q) => html`<${Lanes} key=${q.began} q=${q} />`;
-  return html`<${Head} kind=${clustered ? '' : 'beside'} title=${a.name} acts=${html`${rollback}
-    <${RollingRestartButton} name=${name} programs=${programs} />
-    <${AppButtons} a=${a} strategy=${strategy} omitsRestart=${programs.some(isAppService)} />
-    <a class="b" href=${pagePath(['logs'], { app: name })}>Logs</a>
-    <a class="b" href=${pagePath(['history'], { app: name })}>History</a>
-      ${clustered && html`<${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) =>
-        updateQuery({ strategy: v === a.strategy ? '' : v })} />
-        <a class="b" href=${pagePath(['whatif'], { app: name, strategy })}>What if…</a>`}`}>
-      ${version}<${AppState} a=${a} />
-      ${!a.managed && hasRules() && !a.processes.some((p) => p.replica)
-        && html`<span class="badge">not managed by the rules</span>`}<//>
-    ${a.verdict && (!d || a.major || a.minor)
-      && html`<p class="note ${a.major ? 'bad' : a.minor ? 'warn' : ''}">${a.verdict}</p>`}
-    ${panels}
-    ${clustered && html`<dl class="pairs panel">
-      ${[['Status formula', a.formula || 'default'],
-        ['Distribution', a.spread], ['Start, stop sequence', `${a.start}, ${a.stop}`],
-      ['When a start fails', a.starting_failure_strategy], ['When a process crashes', a.running_failure_strategy]]
-      .filter(([, v]) => v).map(([k, v]) => html`<div><dt>${k}</dt><dd>${v}</dd></div>`)}</dl>`}
-    ${sequences.length > 0 && html`<h2>Starts and stops</h2>${sequences.slice(0, 1).map(lanes)}
-      ${sequences.length > 1 && html`<details class="lanes"><summary>Earlier ones: ${sequences.length - 1}</summary>
-        ${sequences.slice(1).map(lanes)}</details>`}`}
-    ${unlisted.length > 0 && html`<${Processes} name=${name} processes=${unlisted} query=${query} />`}
-    <${RecentEvents} app=${name} />`;
+    ${isApp && versions.length > 0 && html`<${AppFile} d=${d} versions=${versions} query=${query} />`}
+    ${a && unlisted.length > 0 && html`<${Sequences} name=${name} />`}
+    ${a && html`<${RecentEvents} app=${name} />`}`;
 }
 
-// AppState shows the health of an app, or else the state and the status of an application. An application is RUNNING
-// while any of its processes runs, so a problem takes the place of that state.
-function AppState({ a }) {
-  if (healthOf(a.name)) return html`<${State} word=${healthOf(a.name)} /><${AppWhyButton} a=${a} />`;
-  const status = appStatus(a);
-  const word = appDisplayState(a);
-  const badge = status[2] && html`<${State} word="" kind=${status} as=${status[2]} />`;
-  if (word === 'RUNNING' && appProblem(a)) return html`${badge}<${AppWhyButton} a=${a} />`;
-  return html`<${State} word=${word} /><${AppWhyButton} a=${a} />
-    ${a.since > 0 && word !== 'DEPLOYING' && html`<span>for <${Since} t=${a.since} /></span>`}${badge}`;
+/**
+ * Actions draws every button in its final place at once. The programs decide whether replicas restart in turn, so an
+ * inactive Restart holds the place while they load.
+ * @param {{ a: Doc.Application, programs: Program[], isLoading: boolean, query: Record<string, string> }} props
+ */
+function Actions({ a, programs, isLoading, query }) {
+  const strategy = query.strategy || a.strategy;
+  const isRestartPending = isLoading && !a.partial && a.processes.some((p) => p.replica);
+  return html`<${AppButtons} a=${a} strategy=${strategy} omitsRestart=${isRestartPending || programs.some(isAppService)} />
+    ${isRestartPending && html`<${Button} mutates icon="redo" label="Restart" disabledBy="The page is still loading" />`}
+    <${RollingRestartButton} name=${a.name} programs=${programs} />
+    <a class="b" href=${pagePath(['logs'], { app: a.name })}>Logs</a>
+    <a class="b" href=${pagePath(['history'], { app: a.name })}>History</a>
+    ${followsRules(a) && html`<a class="b" href=${pagePath(['whatif'], { app: a.name, strategy })}>What if…</a>
+      <${Strategy} value=${strategy} own=${a.strategy}
+        onChange=${(v) => updateQuery({ strategy: v === a.strategy ? '' : v })} />`}`;
 }
 
 // Missing reports an unknown name, but only after the node has confirmed that it is no app or release either.
@@ -139,34 +126,4 @@ function Processes({ name, processes, query }) {
           .join(', ')}${isUp(c.state) && html`<${Since} t=${c.started} />`}</td>${hasRules() && html`<td></td><td></td>`}
         <td class="tools">${isUp(c.state) ? html`<${ActionButton} action="stop" p=${p} id=${c.node} bare />`
           : html`<${ActionButton} action="start" p=${p} id=${c.node} bare />`}</td></tr>`)])}<//>`;
-}
-
-// An EXITED step that has an explanatory text is shown as a failure.
-const stepTone = (s) => stateStyle(s.state === 'EXITED' && s.text ? 'FATAL' : s.state);
-
-// Lanes draws a start or stop sequence with one lane per sequence number. Each bar runs from the request to the
-// resulting state.
-function Lanes({ q }) {
-  useStore(q.ended ? 'never' : 'clock');
-  const end = q.ended || now();
-  const width = Math.max(0.1, end - q.began);
-  const x = (t) => `${Math.max(0, Math.min(100, ((t - q.began) / width) * 100))}%`;
-  const lanes = [...new Set(q.steps.map((s) => s.number))].sort((a, b) => (q.kind === 'stop' ? b - a : a - b));
-  const bad = q.steps.filter((s) => stepTone(s)[1] === 'bad').length;
-  return html`<details class="lanes" open=${now() - end < 600}><summary>${q.kind === 'stop' ? 'Stop'
-    : 'Start'} at ${formatTime(q.began)}, ${q.ended ? `took ${width.toFixed(1)} s`
-      : `running for ${formatDuration(width)}`}
-      ${bad > 0 && html` <${State} word="FATAL" as=${`${bad} failed`} />`}</summary>
-    ${lanes.map((l) => html`<div class="lane"><b>${l}</b>
-      <ol aria-label=${`Sequence number ${l}`}>${q.steps.filter((s) => s.number === l)
-        .sort((s, t) => (s.began || end) - (t.began || end)).map((s) => html`<li key=${s.process}>
-      <span class="what"><${ProcessLink} name=${s.process} as=${s.process.split(':')
-        .pop()} /> ${s.node && html`<span class="muted">${nick(s.node)}</span>`}</span>
-      <span class="track">${s.began ? html`<span class="step ${stepTone(s)[1]}" style=${{ left: x(s.began),
-        right: `calc(100% - ${x(s.ended || end)})` }} />` : ''}</span>
-      <span class="came"><${State} word=${s.began ? s.state : q.ended ? 'STOPPED' : 'asked'} kind=${s.began
-        ? stepTone(s) : null} as=${s.began ? s.state : q.ended ? 'not started'
-          : 'waiting'} /> ${s.began > 0 && html`<span class="n">${((s.ended || end) - s.began).toFixed(1)} s</span>`}
-          ${s.retries > 0 && html` <span class="n">${s.retries + 1} tries</span>`}
-          ${s.text && html` <span>${s.text}</span>`}</span></li>`)}</ol></div>`)}</details>`;
 }

@@ -1,7 +1,7 @@
 // This module has the parts of an application's page that only apps and releases have.
 import { html, NodeLink, Panel, formatTime, plural } from '../ui.js';
 import { get } from '../router.js';
-import { activeProblems, problemsOfApp } from '../facts.js';
+import { activeProblems, isNodeDown, problemsOfApp } from '../facts.js';
 import { useLive } from '../live.js';
 import { sanitize } from '../ops.js';
 import { Rollout } from '../rollout.js';
@@ -40,6 +40,6 @@ export function LatestRollout({ d: { name, rollout, differences, versions, proce
       This roll-out has ended. ${plural(failing, 'process has', 'processes have')} a problem now.</p>`}
     <${Rollout} r=${rollout} title=${`Version ${rollout.number}`} output=${value?.output} isFailing=${failing > 0}
       failure=${untoldFailure(name, rollout.failure)} />
-    ${!isRunning && differences.map((x) => html`<p class="note warn">
+    ${!isRunning && differences.filter((x) => !isNodeDown(x.node)).map((x) => html`<p class="note warn">
       <${NodeLink} id=${x.node} />: ${sanitize(x.text)}</p>`)}<//>`;
 }

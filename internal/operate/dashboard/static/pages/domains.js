@@ -3,7 +3,7 @@ import { html, Panel } from '../ui.js';
 import { get } from '../router.js';
 import { useLive } from '../live.js';
 import { sanitize } from '../ops.js';
-import { FailingPaths, RequestCharts } from './requests.js';
+import { FailingPaths, RequestCharts, describeTraffic } from './requests.js';
 
 const refreshPause = 4000;
 
@@ -26,7 +26,7 @@ export function Domains({ name, programs }) {
   return html`<div class="panels domains"><${Panel} title="Domains" error=${error}><ul class="rows">
     ${served.map((p) => html`<li key=${p.name}><b>${p.name}</b>
       <div>${p.domains.map((d) => html`<${Domain} d=${d} />`)}</div>
-      <span>${error ? 'the requests are unknown' : p.traffic.summary}</span>
+      <span>${error ? 'the requests are unknown' : describeTraffic(p.traffic)}</span>
       ${!error && html`<${FailingPaths} paths=${p.traffic.failing_paths} />`}</li>`)}</ul><//></div>
     ${!error && html`<${RequestCharts} programs=${served} />`}`;
 }

@@ -2,12 +2,12 @@
 // lost nodes. The node page shows the processes, host statistics and log of one node.
 import { useLayoutEffect, useState } from '../vendor/standalone.module.js';
 import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Tabs, Toggle, NodeLink, AppLink,
-  ProcessLink, Choice, Empty, processPath, nodeNames, formatTime, formatDuration, plural, useMedia } from '../ui.js';
+  Health, ProcessLink, Choice, Empty, processPath, nodeNames, formatTime, formatDuration, plural, useMedia } from '../ui.js';
 import { useStore, useWatch, findNode, now, findProcess, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
-import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appStatus, hostLoad, isUp,
+import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
-  appProblem, appDisplayState, displayState, exclusiveJobNode, hasRules, appOf, isBlockedJob,
+  describeOperationalStatus, displayState, exclusiveJobNode, hasRules, appOf, isBlockedJob,
   isIdleCopy, nodeRemark } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
@@ -106,8 +106,7 @@ function NodeHead({ row }) {
 }
 
 const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b><br />
-  <${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} />
-  ${appProblem(a) && html`<br /><${State} word="" kind=${appProblem(a)} as=${appProblem(a)[2]} />`}`;
+  <${Health} name=${a.name} /><${AppWhyButton} a=${a} />`;
 
 const columnWidth = 160; // This is the width of a node's column in pixels.
 
@@ -131,8 +130,8 @@ const Cards = ({ rows, apps }) =>
 
 const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['Application', 'State', 'Status', 'Processes',
   'Actions']}>${apps.map((a) => html`<tr key=${a.name} data-row><th scope="row"><${AppLink} name=${a.name} /></th>
-    <td><${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} /></td>
-    <td>${appStatus(a)[2] && html`<${State} word="" kind=${appStatus(a)} as=${appStatus(a)[2]} />`} ${a.verdict}</td>
+    <td><${Health} name=${a.name} /><${AppWhyButton} a=${a} /></td>
+    <td>${describeOperationalStatus(a)}</td>
     <td class="n">${describeUp(a.processes, (p) => p.state === 'RUNNING', isIdleJob)}</td>
     <td class="tools"><${AppButtons} a=${a} bare /></td></tr>`)}<//>`;
 

@@ -1,9 +1,29 @@
 // This module shows which requests to an app fail, and charts the requests of the last hour.
-import { html } from '../ui.js';
+import { html, plural } from '../ui.js';
+import { isNodeDown } from '../facts.js';
 import { Chart } from '../chart.js';
 
 const minMinutes = 10;
 const statusAbandoned = 499;
+
+const formatLatency = (/** @type {number} */ s) => (s >= 1 ? `${s.toFixed(1)} s` : `${Math.ceil(1000 * s)} ms`);
+
+/**
+ * describeTraffic replaces the daemon's summary, which would name a lost node again for each program.
+ * @param {Doc.Traffic} t
+ */
+export function describeTraffic(t) {
+  const period = `in the last ${t.seconds >= 60 ? `${Math.round(t.seconds / 60)} min` : `${t.seconds} s`}`;
+  const isPartial = t.unknown?.length > 0;
+  if (!t.requests) return isPartial ? 'no requests are known' : `no requests ${period}`;
+  return [
+    `${isPartial ? 'at least ' : ''}${plural(t.requests, 'request')} ${period}`,
+    `${t.failed} failed (${(100 * t.failed / t.requests).toFixed(1)}%)`,
+    `median ${formatLatency(t.median)}`,
+    `95% within ${formatLatency(t.p95)}`,
+    t.abandoned > 0 && `${t.abandoned} abandoned without a response`,
+  ].filter(Boolean).join(', ');
+}
 
 /** FailingPaths shows text from visitors, which must never become a link. @param {{ paths?: Doc.FailingPath[] }} props */
 export function FailingPaths({ paths }) {
@@ -23,7 +43,7 @@ export function RequestCharts({ programs }) {
     histories.map((h) => [...Array(length - h.minutes.length).fill(null), ...h.minutes.map(pick)]);
   const latency = (/** @type {'median' | 'p95'} */ kind) => series((m) => (m.requests ? 1000 * m[kind] : null));
   const names = (suffix = '') => programs.map((p) => p.name + suffix);
-  const unknown = [...new Set(histories.flatMap((h) => h.unknown || []))];
+  const unknown = [...new Set(histories.flatMap((h) => h.unknown || []))].filter((node) => !isNodeDown(node));
   return html`<section class="requestcharts" aria-label="Requests">
     ${unknown.length > 0 && html`<p class="note warn">The charts lack the requests at ${unknown.join(', ')}.</p>`}
     <div class="charts">

@@ -1,8 +1,8 @@
 // This module compares, for each program, how many processes run with how many should.
-import { html, AppLink, Panel, State } from '../ui.js';
+import { html, AppLink, Health, Panel, State } from '../ui.js';
 import { findProcess, state } from '../store.js';
-import { activeProblems, appStatus, healthOf, isBlockedJob, isFailed, isFailedCopy, isIdleJob, isUp,
-  problemsOf } from '../facts.js';
+import { activeProblems, healthOf, isBlockedJob, isFailed, isFailedCopy, isIdleJob, isUp,
+  problemsOf, stateStyle } from '../facts.js';
 import { namespec } from '../apps.js';
 
 /**
@@ -55,7 +55,7 @@ function Row({ a, programs, d }) {
   const plain = Map.groupBy(a.processes.filter((p) => !p.replica), (p) => p.program || p.process);
   const tallies = [...programs.map(tallyReplicas), ...[...plain].map(([name, all]) => tallyProcesses(a, name, all))];
   return html`<li><div class="subject"><b><${AppLink} name=${a.name} /></b>
-      ${healthOf(a.name) && html`<small><${State} word=${healthOf(a.name)} /></small>`}
+      <small><${Health} name=${a.name} /></small>
       ${d?.current && html`<small>version ${d.current.number}${d.name !== a.name && ` of ${d.name}`}</small>`}
       ${d?.rollout.state === 'back' && html`<small class="warn">version ${d.rollout.number} rolled back</small>`}</div>
     <div class="tallies">${tallies.slice(0, maxPrograms).map((t) =>
@@ -65,7 +65,7 @@ function Row({ a, programs, d }) {
 
 /** @param {{ deployments: Deployment[], programs: Program[], error?: string }} props */
 export function Running({ deployments, programs, error }) {
-  const urgency = (/** @type {Doc.Application} */ a) => ['warn', 'bad'].indexOf(appStatus(a)[1]);
+  const urgency = (/** @type {Doc.Application} */ a) => ['warn', 'bad'].indexOf(stateStyle(healthOf(a.name))[1]);
   const apps = state.apps.toSorted((a, b) => urgency(b) - urgency(a));
   const more = html`<a href="ui/processes">${apps.length > maxApps ? `All ${apps.length}` : 'All processes'}</a>`;
   return html`<${Panel} title="What is running" error=${error} more=${more}><ul class="rows">
