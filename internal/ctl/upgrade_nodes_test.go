@@ -19,7 +19,9 @@ func TestDescribeMixedVersions(t *testing.T) {
 func TestUpgradeBeginsWithTheMaster(t *testing.T) {
 	var nodes []record
 	for _, nick := range []string{"c", "b", "a"} {
-		nodes = append(nodes, record{"identifier": nick + ":9001", "nick_identifier": nick})
+		nodes = append(nodes, record{
+			{Name: "identifier", Value: nick + ":9001"}, {Name: "nick_identifier", Value: nick},
+		})
 	}
 	sortForUpgrade(nodes, "b:9001")
 	var got string

@@ -86,7 +86,8 @@ func checkReadmeClients(t *testing.T, d *demo) {
 	for i, url := range d.urls {
 		addresses = append(addresses, fmt.Sprint("127.0.0.1:", 61001+i), strings.TrimPrefix(url, "http://"))
 	}
-	readme := strings.NewReplacer(addresses...).Replace(string(data))
+	demoPart, _, _ := strings.Cut(string(data), "\n## Run your programs")
+	readme := strings.NewReplacer(addresses...).Replace(demoPart)
 	examples := regexp.MustCompile(`(?m)^    ((\S+) .+)\n    # (.+)`).FindAllStringSubmatch(readme, -1)
 	if len(examples) != 4 {
 		t.Fatalf("the README has %d commands with their output, want 4", len(examples))
