@@ -356,7 +356,9 @@ func (c *Core) MarkUnsupported(node string) {
 // Effects advances all roll-outs as far as possible and returns the pending actions for the driver.
 func (c *Core) Effects() Effects {
 	c.reconcileIdentity()
-	c.isSynced = c.isSynced || c.haveAllPeersReported()
+	if !c.isSynced && c.haveAllPeersReported() {
+		c.markSynced()
+	}
 	c.endOvertakenRollbacks()
 	c.reissueForOlderPeers()
 	for moved := true; moved; {

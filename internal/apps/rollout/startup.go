@@ -25,9 +25,20 @@ func (c *Core) StopWaiting() {
 	if c.isSynced {
 		return
 	}
-	c.isSynced = true
+	c.markSynced()
 	for _, node := range slices.Sorted(maps.Keys(c.up)) {
 		if !c.updates[node].IsSynced {
+			c.notify(node)
+		}
+	}
+}
+
+// markSynced records that the node knows the versions of its cluster. It informs the peers with another cluster
+// identity, because such a peer brings its apps only to a node that is synced; see isEmptyCluster.
+func (c *Core) markSynced() {
+	c.isSynced = true
+	for _, node := range slices.Sorted(maps.Keys(c.up)) {
+		if c.foreign[node] {
 			c.notify(node)
 		}
 	}
