@@ -139,8 +139,8 @@ func (c *Core) failStart(t *ticket, reason string) {
 }
 
 // abortBlockedStarts ends the tickets that wait for a dependency which cannot become ready, unless that dependency is
-// being started right now. A start that is only planned does not help, because it may come after the waiting one.
-// Tickets in a dependency cycle end too; such a cycle can span nodes, so no single configuration reveals it. The
+// being started right now. A start or a retry that awaits its turn does not help, because it may come after the waiting
+// one. Tickets in a dependency cycle end too; such a cycle can span nodes, so no single configuration reveals it. The
 // processes themselves keep waiting on their nodes.
 func (c *Core) abortBlockedStarts() {
 	waiting := c.starter.find(func(t *ticket) bool { return t.waitingInfo() != nil })
@@ -150,7 +150,8 @@ func (c *Core) abortBlockedStarts() {
 	// Collect the current starts once, before any ticket ends.
 	isUnderWay := map[string]bool{}
 	for t := range c.starter.tickets() {
-		isUnderWay[t.Process.String()] = t.IsUnderWay || t.IsRetry
+		awaitsItsTurn := t.verdict.Reason == plan.AwaitsEarlier || t.verdict.Reason == plan.AwaitsApplication
+		isUnderWay[t.Process.String()] = t.IsUnderWay || t.IsRetry && !awaitsItsTurn
 	}
 	for _, t := range waiting {
 		if info := t.waitingInfo(); info.BlockedBy != "" && !isUnderWay[info.BlockedBy] {
