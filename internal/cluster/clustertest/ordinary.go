@@ -31,6 +31,9 @@ type ordinaryRun struct {
 	// isOutOfOrder is true once a user has started web or the migration alone, which need not follow the sequence.
 	isOutOfOrder  bool
 	hasStepFailed bool
+	// hasRetriedStep is true once a user has started the failed migration alone. The start of web has then failed with
+	// its sequence, but nothing holds web back any more.
+	hasRetriedStep bool
 	// hasUsedSpare is true once anything has run on the spare node n4.
 	hasUsedSpare bool
 	// isProbing is true while the spare node reboots.
@@ -114,6 +117,7 @@ func (r *ordinaryRun) act(n *Node) {
 		name := pick(r.choices, "db", "web", "migrate")
 		r.isOutOfOrder = r.isOutOfOrder || name != "db"
 		r.isStepWanted = r.isStepWanted || name == "migrate"
+		r.hasRetriedStep = r.hasRetriedStep || name == "migrate" && r.hasStepFailed
 		ask(cluster.StartProcesses{Namespec: "shop:" + name})
 	case 4:
 		for _, nick := range r.nodesRunning("shop:migrate") {
@@ -141,12 +145,14 @@ func (w *World) reboot(n *Node, cutsPower bool) {
 func (r *ordinaryRun) checkSpawn(n *Node, ch *child) {
 	name := ch.info.Name
 	r.hasUsedSpare = r.hasUsedSpare || n.label == "n4"
-	switch isStep := name == "migrate"; {
+	isStep := name == "migrate"
+	hasFailed := isStep && r.hasStepFailed || name == "web" && r.hasRetriedStep
+	switch {
 	case name == "web" && !r.isOutOfOrder && len(r.nodesRunning("shop:migrate")) > 0:
 		r.violate("web starts on %s while its migration runs", n.label)
 	case isStep && !r.isStepWanted:
 		r.violate("the migration starts on %s, although neither a user nor the rules have asked for it", n.label)
-	case r.isProbing && !(isStep && r.hasStepFailed):
+	case r.isProbing && !hasFailed:
 		r.violate("%s starts on %s because of the reboot of a node that has never run anything", name, n.label)
 	}
 }
