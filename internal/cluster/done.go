@@ -24,7 +24,11 @@ func (c *Core) isDone(p *proc) bool {
 	// desired state may outlast both.
 	own := c.records.byName[p.ns]
 	wasForgotten := p.rules.StartSequence > 0 && (own.Intent == IntentFinished || own.WasDone) && p.neverStarted()
-	return wasForgotten || slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
+	return wasForgotten || c.hasDoneRecord(p)
+}
+
+func (c *Core) hasDoneRecord(p *proc) bool {
+	return slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
 }
 
 // updateDone updates the Done record of a process from its latest status, unless the record is at least as

@@ -136,9 +136,13 @@ func (c *Core) becomesDesired(p *proc, isListed bool) bool {
 	case "":
 		return isListed && !p.isJob()
 	case IntentFinished:
+		if p.rules.WaitExit {
+			// A set adds a step again that an earlier version had removed. Only the record remains of its former run.
+			return isListed && p.isStep() && p.neverStarted() && !c.hasDoneRecord(p)
+		}
 		// A process of the start sequence that has exited gets a new run when its configuration was replaced.
 		isReplaced := p.rules.StartSequence > 0 && p.state == process.Stopped && c.isStarted(p.app)
-		return !p.rules.WaitExit && (isListed || isReplaced)
+		return isListed || isReplaced
 	}
 	return false
 }

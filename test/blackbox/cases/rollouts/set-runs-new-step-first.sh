@@ -37,4 +37,11 @@ ends_with 0 RUNNING at 1 status shop:web
 version 3 migrate 0 n2
 ends_with 0 'started shop:migrate' apply
 ran web1 migrate migrate web3
+
+# A step that a version has removed counts as new when it returns.
+version 4
+ends_with 0 'is in use' apply
+version 5 migrate 0 n2
+ends_with 0 'started shop:migrate' apply
+ran web1 migrate migrate web3 web4 migrate web5
 right "the new step runs once before web restarts, and its failure leaves web alone"
