@@ -2,12 +2,12 @@
 include test/common.mk
 
 # Each release takes minutes to compile, so the starts from the older ones are left to make nightly.
-RELEASES ?= 51f60cf3
+RELEASES ?= c0bfcd34
 
 .PHONY: all browser daemons upgrade skipped blackbox
 
-# The browser mostly waits, so the other Go tests run beside it. The upgrade test runs alone, because the 5 s leases of
-# release 0.4 can expire on a busy machine. The black-box suites also run alone, because they measure times.
+# The browser mostly waits, so the other Go tests run beside it. The upgrade test runs alone, because a node cannot renew
+# its leases while it changes its binary. The black-box suites also run alone, because they measure times.
 all:
 	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons skipped; \
 		status=$$?; $(MAKE) -f test/system/parts.mk upgrade blackbox && exit $$status

@@ -38,7 +38,8 @@ request_timeout=120
 // TestUpgradeWithDomainAndData upgrades the nodes of a shop with a certificate, a SQLite database and uploads, while a
 // visitor places orders.
 func TestUpgradeWithDomainAndData(t *testing.T) {
-	startFromEach(t, testUpgradeWithDomainAndData, releaseWithSnapshots, releaseWithData, releaseWithDomains)
+	startFromEach(t, testUpgradeWithDomainAndData,
+		releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains)
 }
 
 func testUpgradeWithDomainAndData(t *testing.T, released string) {

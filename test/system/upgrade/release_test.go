@@ -11,17 +11,20 @@ import (
 
 // These are the commits of the releases that the tests upgrade from.
 const (
-	releaseWithSets      = "6b3611c5"
-	releaseWithApps      = "f4466b3b"
-	releaseWithDomains   = "73eea01c"
-	releaseWithData      = "bdf2ba0a"
-	releaseWithSnapshots = "51f60cf3"
+	releaseWithSets          = "6b3611c5"
+	releaseWithApps          = "f4466b3b"
+	releaseWithDomains       = "73eea01c"
+	releaseWithData          = "bdf2ba0a"
+	releaseWithSnapshots     = "51f60cf3"
+	releaseWithPackedReports = "c0bfcd34"
 )
 
 // skipUnlessChosen skips the test unless the variable UPGRADE, which make sets to RELEASES, lists the commit.
 func skipUnlessChosen(t *testing.T, commit string) {
 	t.Helper()
-	known := []string{releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithApps, releaseWithSets}
+	known := []string{
+		releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithApps, releaseWithSets,
+	}
 	chosen := strings.Fields(os.Getenv("UPGRADE"))
 	for _, name := range chosen {
 		if !slices.Contains(known, name) {

@@ -91,7 +91,15 @@ const ledgerRows = "ledger/current/data/rows"
 // A node cannot renew its leases while it changes its binary, which takes seconds on a busy machine. The exclusive
 // programs have stopwaitsecs=0, so that the node need not reserve a part of the short lease for stopping them.
 func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
-	released, current := buildRelease(t, releaseWithSnapshots), t.TempDir()
+	for _, commit := range []string{releaseWithPackedReports, releaseWithSnapshots} {
+		t.Run(commit, func(t *testing.T) {
+			testUpgradeWithRulesAndSnapshot(t, buildRelease(t, commit), commit == releaseWithSnapshots)
+		})
+	}
+}
+
+func testUpgradeWithRulesAndSnapshot(t *testing.T, released string, hasShortLeases bool) {
+	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")
 	daemon := filepath.Join(current, "supvisors")
@@ -119,7 +127,7 @@ func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
 	}
 
 	for i, node := range c.Nodes {
-		if i == len(c.Nodes)-1 {
+		if hasShortLeases && i == len(c.Nodes)-1 {
 			c.checkLeasesStayShort()
 		}
 		t.Logf("upgrading node%d", i+1)
@@ -134,9 +142,11 @@ func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
 		}
 	}
 
-	t.Log("the leases grow while their programs run")
-	c.awaitLongLeases()
-	c.checkActivity(want)
+	if hasShortLeases {
+		t.Log("the leases grow while their programs run")
+		c.awaitLongLeases()
+		c.checkActivity(want)
+	}
 
 	t.Log("the Master, which has run the migration, stops")
 	c.Nodes[0].Stop()
@@ -174,9 +184,7 @@ type activity struct {
 // checkActivity ends the test unless the cluster has exactly the given activity.
 func (c cluster) checkActivity(want activity) {
 	c.T.Helper()
-	if got := c.countStarts(); !maps.Equal(got, want.starts) {
-		c.T.Fatalf("starts: got %v, want %v", got, want.starts)
-	}
+	c.checkStarts(want.starts)
 	if got := c.pids(); !maps.Equal(got, want.pids) {
 		c.T.Fatalf("pids: got %v, want %v", got, want.pids)
 	}

@@ -75,7 +75,8 @@ exec sleep 100000
 
 // TestUpgradeFromRelease upgrades three nodes one by one, and uses the cluster while it runs both versions.
 func TestUpgradeFromRelease(t *testing.T) {
-	startFromEach(t, testUpgradeFromRelease, releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithSets)
+	startFromEach(t, testUpgradeFromRelease,
+		releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithSets)
 }
 
 func testUpgradeFromRelease(t *testing.T, released string) {
