@@ -19,10 +19,14 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 		Name:   ops.SequenceResultMethod,
 		Doc:    "Wait until no node is running the start sequence of a managed application, and return its result.",
 		Access: rpc.Read,
-		Params: []rpc.Param{param.Application},
+		Params: []rpc.Param{{
+			Name: param.Application.Name,
+			Kind: rpc.String,
+			Doc:  "name of the application, or * for the failures of all applications with a start_sequence",
+		}},
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the result of the sequence", Type: ops.SequenceResult{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			progress, err := o.awaitSequence(ctx, a.String(0))
+			progress, err := o.awaitSelectedSequences(ctx, a.String(0))
 			if err != nil {
 				return nil, err
 			}
@@ -38,6 +42,25 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 			return result, nil
 		},
 	}
+}
+
+// awaitSelectedSequences is like awaitSequence, but also takes ops.AllSequences.
+func (o *operations) awaitSelectedSequences(ctx context.Context, name string) (cluster.SequenceProgress, error) {
+	if name != ops.AllSequences {
+		return o.awaitSequence(ctx, name)
+	}
+	var all cluster.SequenceProgress
+	for _, app := range o.nodes.View().Applications {
+		if app.Rules.StartSequence <= 0 || !app.HasStartSequence() || !app.Major {
+			continue
+		}
+		progress, err := o.awaitSequence(ctx, app.Name)
+		if err != nil {
+			return all, err
+		}
+		all.Failures = append(all.Failures, progress.Failures...)
+	}
+	return all, nil
 }
 
 // awaitSequence returns the final progress of the start sequence of an application.

@@ -60,12 +60,20 @@ func (c *control) explainSequence(name string, result ops.SequenceResult, refusa
 	case result.Size == 1 && isFault(refusal, rpc.NotRunning):
 		return // The fault leaves no doubt about the program, so the output stays that of Supvisors.
 	}
-	for _, f := range result.Failures {
-		c.failOnStderr(exitGeneric, "%s: ERROR (the program is required, and %s)", f.Name, f.Reason)
-	}
-	c.advice.recordFailedStart(result.Failures[0].Name)
+	c.reportRequiredFailures(result.Failures)
 	if isFault(refusal, rpc.AlreadyStarted) {
 		c.notef("%s was partly running, so nothing was started. To start the rest, run: supervisorctl start %[1]s", name)
+	}
+}
+
+// reportRequiredFailures names each required program that is down on standard error, and fails the command if there is
+// one.
+func (c *control) reportRequiredFailures(failures []ops.SequenceFailure) {
+	for _, f := range failures {
+		c.failOnStderr(exitGeneric, "%s: ERROR (the program is required, and %s)", f.Name, f.Reason)
+	}
+	if len(failures) > 0 {
+		c.advice.recordFailedStart(failures[0].Name)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -24,7 +25,8 @@ func (c *control) callMethod(ctx context.Context, in *invocation) error {
 }
 
 // restartSequence is the command restart_sequence. Like Supvisors, the daemon responds with a fault if it starts
-// nothing. The text of that fault gives no reason, so the command adds one.
+// nothing. The text of that fault gives no reason, so the command adds one. The method succeeds however the sequences
+// end, but the command fails if a required program is still down.
 func restartSequence(ctx context.Context, c *control, in *invocation) error {
 	var result any
 	err := c.call(ctx, in.method, &result)
@@ -36,7 +38,16 @@ func restartSequence(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.reportFault("", err)
 	}
-	return c.printCallResult(in.resultPrefix, result)
+	if err := c.printCallResult(in.resultPrefix, result); err != nil {
+		return err
+	}
+	var sequences ops.SequenceResult
+	err = c.call(ctx, ops.SequenceResultMethod, &sequences, ops.AllSequences)
+	if err != nil && !isFault(err, rpc.UnknownMethod) {
+		return c.reportFault("", err)
+	}
+	c.reportRequiredFailures(sequences.Failures)
+	return nil
 }
 
 func endSync(ctx context.Context, c *control, in *invocation) error {

@@ -22,6 +22,10 @@ type SequenceRequest struct {
 // SequenceResultMethod takes the name of an application, and returns a [SequenceResult] when its start sequence has ended.
 const SequenceResultMethod = "ops.getSequenceResult"
 
+// AllSequences takes the place of the name in SequenceResultMethod. It selects every application that restart_sequence
+// would start because of a major failure. The result then has only Failures.
+const AllSequences = "*"
+
 // SequenceResult says how the start sequence of an application has ended.
 type SequenceResult struct {
 	// Failures lists the required processes that have failed, in start order. If none has failed, it lists those
