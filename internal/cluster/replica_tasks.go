@@ -182,6 +182,22 @@ func (r *replicaRestart) requestRuns(targets []*restartTarget) bool {
 	return len(records) > 0
 }
 
+// FindRestartingTask returns a manual task whose restart has not asked for the next run yet, or "". An upgrade in place
+// must wait for that request, because the next binary does not know that the run is owed.
+func (c *Core) FindRestartingTask() string {
+	for _, request := range c.replicas.requests {
+		if request.restart == nil {
+			continue
+		}
+		for id, t := range request.restart.targets {
+			if t.needsRun {
+				return id.name.String()
+			}
+		}
+	}
+	return ""
+}
+
 // recordTaskRuns notes the runs of a manual task that have begun or ended. The holder does that, and so does the
 // Master, because the holder may run an earlier release.
 func (s *replicaScheduler) recordTaskRuns(l *layout) {

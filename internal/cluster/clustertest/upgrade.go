@@ -13,6 +13,9 @@ func (n *Node) upgrade() {
 		// The node has not had its first tick yet.
 		return
 	}
+	if n.core.FindRestartingTask() != "" {
+		return // The daemon postpones the upgrade.
+	}
 	for _, a := range n.w.requests {
 		if a.node == n && a.run == n.run && a.replies == 0 && !a.cancelled {
 			return

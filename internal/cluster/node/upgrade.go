@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -15,9 +16,35 @@ const responseGrace = 2 * time.Second
 
 // PauseForUpgrade waits for the restarts that clients have requested through this node, if they include a wait_exit
 // program. The restart itself would survive the upgrade. But the client would lose its response and repeat the request,
-// which would kill a running migration.
+// which would kill a running migration. It also waits for the restarts of manual tasks; see
+// [cluster.Core.FindRestartingTask].
 func (n *Node) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
-	return n.upgrades.Pause(ctx)
+	resume, err = n.upgrades.Pause(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := n.awaitTaskRestarts(ctx); err != nil {
+		resume()
+		return nil, err
+	}
+	return resume, nil
+}
+
+func (n *Node) awaitTaskRestarts(ctx context.Context) error {
+	watch := n.Watch(1)
+	defer watch.Close()
+	for {
+		var task string
+		err := n.runOnDriver(ctx, func(context.Context) { task = n.core.FindRestartingTask() })
+		if err != nil || task == "" {
+			return err
+		}
+		select {
+		case <-watch.C:
+		case <-ctx.Done():
+			return errors.New(task + " is being restarted")
+		}
+	}
 }
 
 // delayUpgrades makes PauseForUpgrade wait if r is such a restart. The caller must call end when it has the reply.
