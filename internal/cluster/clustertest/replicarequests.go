@@ -90,7 +90,9 @@ func (s *replicaStory) send(n *Node, r cluster.Request, onSuccess func(result an
 		}
 	})
 	if n.core != nil {
-		written = n.core.View().Settings.MissingIn(before)
+		// A stop also ends an earlier restart, whose last record is no part of the stop.
+		endsRestart := func(r settings.Record) bool { return r.Kind == settings.Restarting && r.IsRemoved }
+		written = slices.DeleteFunc(n.core.View().Settings.MissingIn(before), endsRestart)
 	}
 }
 
