@@ -38,7 +38,7 @@ func restartSequence(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.reportFault("", err)
 	}
-	if err := c.printCallResult(in.resultPrefix, result); err != nil {
+	if err := c.printCallResult(in.resultPrefix, result); err != nil || result != true {
 		return err
 	}
 	var sequences ops.SequenceResult
