@@ -42,7 +42,7 @@ func (o *operations) doctorMethod() rpc.Method {
 }
 
 // listProblems implements ops.doctor. It returns the problems of the cluster, and the selected nodes' own problems.
-// Nodes that fail are skipped, unless all of them fail.
+// Nodes that fail are skipped, unless all of them fail, or the result would say that nothing is wrong.
 func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err error) {
 	self := o.history.Node()
 	targets := []topology.Target{{Name: self}}
@@ -88,8 +88,22 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 			found[i].Problem = "on " + p.Node + ", " + p.Problem
 		}
 	}
+	if len(found) == 0 {
+		found = append(found, describeUnanswered(targets, errs)...)
+	}
 	slices.SortStableFunc(found, func(a, b ops.Problem) int { return cmp.Compare(problemRank(a), problemRank(b)) })
 	return found, ctx.Err()
+}
+
+// describeUnanswered returns a problem for each node that has not answered, although the cluster still counts it as
+// reachable. errs has the result of the call for each target. A fault is an answer.
+func describeUnanswered(targets []topology.Target, errs []error) (found []ops.Problem) {
+	for i, t := range targets {
+		if _, isFault := errors.AsType[*rpc.Fault](errs[i]); errs[i] != nil && !isFault && t.Problem == "" {
+			found = append(found, listing.Problem(doctor.Unanswered(t.Name, errs[i])))
+		}
+	}
+	return found
 }
 
 // unlistedProblems returns the problems of a node that the list may lack, for example because the node runs an older

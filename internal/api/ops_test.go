@@ -265,6 +265,30 @@ func TestDoctor(t *testing.T) {
 	}
 }
 
+func TestDoctorNamesNodeThatDoesNotAnswer(t *testing.T) {
+	for failure, want := range map[error]int{errors.New("connection refused"): 1, rpc.NewFault(rpc.Forbidden, ""): 0} {
+		log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(log.Close)
+		log.SetNode("n1")
+		w := &apitest.ScriptedCluster{Calls: func(string, []any) (any, error) { return nil, failure }}
+		d := apitest.NewDaemon(t, "[program:cat]\ncommand=cat\n", func(d *apitest.Daemon) {
+			apitest.AddCluster(&d.Deps, w, cluster.Config{})
+			d.Deps.History, d.Deps.Examine = log, func(context.Context) doctor.List { return doctor.List{} }
+		})
+		var got []doctor.Problem
+		value, err := d.Call("ops.doctor", rpc.Map{{Name: "merged", Value: true}})
+		if err == nil {
+			err = rpc.Assign(&got, value)
+		}
+		if err != nil || len(got) != want || want > 0 && got[0].Name != "n2" {
+			t.Errorf("n2 fails with %q: got %+v, %v; want %d problems of n2", failure, got, err, want)
+		}
+	}
+}
+
 // TestPlanOfTheLastReading checks that ops.plan can list the options that need a daemon restart from the result
 // of reloadConfig, without reading the files again.
 func TestPlanOfTheLastReading(t *testing.T) {

@@ -181,6 +181,18 @@ func describeImpactOfAbsence(v *cluster.View, i *cluster.InstanceView) string {
 	return "it is not known what it ran; " + count
 }
 
+// Unanswered reports that a node has not answered doctor, before the cluster has noticed anything.
+func Unanswered(nick string, err error) Problem {
+	return Problem{
+		Severity: Warning,
+		Check:    Lost,
+		Name:     nick,
+		Problem:  "the node has not answered, so its problems are unknown: " + err.Error(),
+		Hint:     "run supervisorctl doctor again in a few seconds",
+		Instance: "unanswered",
+	}
+}
+
 // advisePort returns the advice for a node that cannot connect to another one.
 func advisePort(from, to *cluster.InstanceView) string {
 	return fmt.Sprintf("let %s connect to port %d of %s", from.Nick, to.Port, to.Host)
