@@ -6,11 +6,11 @@ RELEASES ?= c0bfcd34
 
 .PHONY: all browser daemons upgrade skipped blackbox
 
-# The browser mostly waits, so the other Go tests run beside it. The upgrade test runs alone, because a node cannot renew
-# its leases while it changes its binary. The black-box suites also run alone, because they measure times.
+# The browser mostly waits, so the other Go tests run beside it. The black-box suites run alone, because they measure
+# times.
 all:
-	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons skipped; \
-		status=$$?; $(MAKE) -f test/system/parts.mk upgrade blackbox && exit $$status
+	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons skipped upgrade; \
+		status=$$?; $(MAKE) -f test/system/parts.mk blackbox && exit $$status
 
 browser:
 	cd test/system/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
