@@ -42,7 +42,7 @@ func (o *operations) doctorMethod() rpc.Method {
 }
 
 // listProblems implements ops.doctor. It returns the problems of the cluster, and the selected nodes' own problems.
-// Nodes that fail are skipped, unless all of them fail, or the result would say that nothing is wrong.
+// A node whose call fails is skipped, unless all calls fail or the result would otherwise be empty.
 func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err error) {
 	self := o.history.Node()
 	targets := []topology.Target{{Name: self}}
@@ -96,7 +96,7 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 }
 
 // describeUnanswered returns a problem for each node that has not answered, although the cluster still counts it as
-// reachable. errs has the result of the call for each target. A fault is an answer.
+// reachable. errs has the result of the call for each target. An RPC fault counts as a response.
 func describeUnanswered(targets []topology.Target, errs []error) (found []ops.Problem) {
 	for i, t := range targets {
 		if _, isFault := errors.AsType[*rpc.Fault](errs[i]); errs[i] != nil && !isFault && t.Problem == "" {

@@ -182,8 +182,8 @@ func (r *replicaRestart) requestRuns(targets []*restartTarget) bool {
 	return len(records) > 0
 }
 
-// FindRestartingTask returns a manual task whose restart has not asked for the next run yet, or "". An upgrade in place
-// must wait for that request, because the next binary does not know that the run is owed.
+// FindRestartingTask returns a manual task that is being restarted and whose next run is not requested yet, or "". An
+// in-place upgrade must wait for that request, because the new binary would not know that the task has to run again.
 func (c *Core) FindRestartingTask() string {
 	for _, request := range c.replicas.requests {
 		if request.restart == nil {

@@ -137,7 +137,7 @@ func (c *Core) becomesDesired(p *proc, isListed bool) bool {
 		return isListed && !p.isJob()
 	case IntentFinished:
 		if p.rules.WaitExit {
-			// A set adds a step again that an earlier version had removed. Only the record remains of its former run.
+			// The set has added back a step that an earlier version removed. Only a record of its previous run remains.
 			return isListed && p.isStep() && p.neverStarted() && !c.hasDoneRecord(p)
 		}
 		// A process of the start sequence that has exited gets a new run when its configuration was replaced.

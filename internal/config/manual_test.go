@@ -48,7 +48,7 @@ compared with the last version that an admin deployed. For example, "remove" all
 - Only an admin may add a template, a notification or an event listener, or change the source of a template.
 `
 
-// A programSubject is a heading among the options of a program.
+// A programSubject is a group of related program options, which the page lists under one heading.
 type programSubject struct {
 	title    string
 	guide    string // the page that explains the subject, relative to docs

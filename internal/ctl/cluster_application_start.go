@@ -66,8 +66,8 @@ func (c *control) explainSequence(name string, result ops.SequenceResult, refusa
 	}
 }
 
-// reportRequiredFailures names each required program that is down on standard error, and fails the command if there is
-// one.
+// reportRequiredFailures prints an error on standard error for each required program that is down. Any such program
+// makes the command fail.
 func (c *control) reportRequiredFailures(failures []ops.SequenceFailure) {
 	for _, f := range failures {
 		c.failOnStderr(exitGeneric, "%s: ERROR (the program is required, and %s)", f.Name, f.Reason)

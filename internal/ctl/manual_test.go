@@ -46,7 +46,7 @@ func TestManualPages(t *testing.T) {
 	}.Check(t, *updateTranscripts)
 }
 
-// readTranscripts returns a call of each daily command with its output, by the name of the command.
+// readTranscripts returns an example invocation and its output for each command in routes, keyed by command name.
 // TestDailyCommands in test/system/manual checks these transcripts on a real cluster.
 func readTranscripts(t *testing.T) map[string]string {
 	const path = "testdata/manual/daily-commands.md"

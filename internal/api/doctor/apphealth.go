@@ -26,11 +26,11 @@ func (h AppHealth) State() string {
 	return string(h)
 }
 
-// Members are the parts of an application, by who decides where they run.
+// Members holds the programs and processes of an application, grouped by how their nodes are chosen.
 type Members struct {
 	Programs []*cluster.ProgramView // the programs with replicas
 	Managed  []*cluster.ProcessView // the processes that rules place
-	// Unmanaged are the processes that each node starts by itself. Beside other members, only their problems count.
+	// Unmanaged are the processes that each node starts itself. Their states count only if the other fields are empty.
 	Unmanaged []*cluster.ProcessView
 }
 

@@ -27,8 +27,8 @@ func JudgeManaged(processes []*cluster.ProcessView, problems []Problem) AppHealt
 	return AppStopped
 }
 
-// judgeUnmanaged is like [JudgeManaged] for processes without a desired state. Such a process should run if its node
-// has started it, or if its failure is listed as an error.
+// judgeUnmanaged is like [JudgeManaged] for processes without a desired state. It expects a process to run if its
+// node has started it, or if the process has failed and problems contains an error.
 func judgeUnmanaged(processes []*cluster.ProcessView, problems []Problem) AppHealth {
 	has := func(test func(*cluster.ProcessView) bool) bool { return slices.ContainsFunc(processes, test) }
 	hasError := slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == Error })

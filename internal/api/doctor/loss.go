@@ -9,17 +9,17 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// maxLossNames limits the nodes or processes that a sentence about a loss names.
+// maxLossNames is the maximum number of node or process names in one list of a message about lost nodes.
 const maxLossNames = 3
 
 // A Loss says what has become of the processes of lost nodes.
 type Loss struct {
-	// Nodes has the lost nodes.
+	// Nodes is empty if none of the nodes passed to AssessLoss is lost.
 	Nodes []*cluster.InstanceView
 
 	// unknown has the nicks of the nodes that were lost before they had reported their processes.
 	unknown []string
-	// processes has the names of the processes that the other nodes ran.
+	// processes has the names of the processes that the lost nodes are known to have run.
 	processes map[fate][]string
 }
 
@@ -51,8 +51,8 @@ var fateWords = [...]struct {
 	fateUnneeded:    {one: "is no longer needed", many: "are no longer needed", isSafe: true},
 }
 
-// AssessLoss returns the loss of those of the given nodes that are lost. A node that only does not respond is not among
-// them, because the cluster assumes that its processes still run.
+// AssessLoss determines what has become of the processes of the given nodes. It skips nodes that are not lost. That
+// includes nodes that are merely unresponsive, because the cluster assumes that their processes still run.
 func AssessLoss(v *cluster.View, nodes ...*cluster.InstanceView) Loss {
 	l := Loss{processes: map[fate][]string{}}
 	for _, i := range nodes {
@@ -64,7 +64,7 @@ func AssessLoss(v *cluster.View, nodes ...*cluster.InstanceView) Loss {
 			l.unknown = append(l.unknown, i.Nick)
 		}
 		for _, name := range i.DownReason.WasRunning {
-			// A process that has moved to a node which was then lost too counts once.
+			// A process counts only once, even if it moved from one lost node to another.
 			f := findFate(v, name)
 			if !slices.Contains(l.processes[f], name.String()) {
 				l.processes[f] = append(l.processes[f], name.String())
@@ -167,7 +167,7 @@ func (l Loss) Impact() string {
 	return l.describeFates(owner)
 }
 
-// describeFates counts the processes by their fate. The owner is a word such as "its".
+// describeFates returns a text such as "its 4 processes run elsewhere". owner is "its", "their" or "the other".
 func (l Loss) describeFates(owner string) string {
 	var clauses []string
 	total := 0

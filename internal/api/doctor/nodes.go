@@ -181,7 +181,7 @@ func describeImpactOfAbsence(v *cluster.View, i *cluster.InstanceView) string {
 	return "it is not known what it ran; " + count
 }
 
-// Unanswered reports that a node has not answered doctor, before the cluster has noticed anything.
+// Unanswered returns the warning for a node that did not respond to ops.doctor, but still counts as reachable.
 func Unanswered(nick string, err error) Problem {
 	return Problem{
 		Severity: Warning,

@@ -33,8 +33,8 @@ func (c *Core) StopWaiting() {
 	}
 }
 
-// markSynced records that the node knows the versions of its cluster. It informs the peers with another cluster
-// identity, because such a peer brings its apps only to a node that is synced; see isEmptyCluster.
+// markSynced records that the node knows the versions of its cluster. It notifies the peers that have a different
+// cluster identity, because they wait until this node is synced before they bring in their apps; see isEmptyCluster.
 func (c *Core) markSynced() {
 	c.isSynced = true
 	for _, node := range slices.Sorted(maps.Keys(c.up)) {

@@ -31,8 +31,8 @@ type ordinaryRun struct {
 	// isOutOfOrder is true once a user has started web or the migration alone, which need not follow the sequence.
 	isOutOfOrder  bool
 	hasStepFailed bool
-	// hasRetriedStep is true once a user has started the failed migration alone. The start of web has then failed with
-	// its sequence, but nothing holds web back any more.
+	// hasRetriedStep is true once a user has started the failed migration alone. web failed to start with the original
+	// sequence, but the migration no longer blocks it.
 	hasRetriedStep bool
 	// hasUsedSpare is true once anything has run on the spare node n4.
 	hasUsedSpare bool

@@ -90,7 +90,7 @@ func (s *replicaStory) send(n *Node, r cluster.Request, onSuccess func(result an
 		}
 	})
 	if n.core != nil {
-		// A stop also ends an earlier restart, whose last record is no part of the stop.
+		// A stop also ends an earlier restart. The reply to the stop does not wait for that restart's last record.
 		endsRestart := func(r settings.Record) bool { return r.Kind == settings.Restarting && r.IsRemoved }
 		written = slices.DeleteFunc(n.core.View().Settings.MissingIn(before), endsRestart)
 	}

@@ -10,12 +10,12 @@ import (
 // HealthByApp holds the health of each application. A published map is never changed.
 type HealthByApp map[string]doctor.AppHealth
 
-// unknownHealth stands in while the node does not know which replicas and managed processes run, and ops.apps would
-// fail.
+// unknownHealth is the health of an application while the node does not know which replicas and managed processes
+// run. ops.apps fails in that situation.
 const unknownHealth doctor.AppHealth = "unknown"
 
-// judgeApps takes the processes from shown, and the programs with replicas from scheduler. The two Views differ on a
-// standalone supervisor.
+// judgeApps returns the health of each application. It reads the processes from shown, and the programs with replicas
+// from scheduler. The two Views differ on a standalone supervisor.
 func judgeApps(shown, scheduler *cluster.View, found doctor.List) HealthByApp {
 	members := map[string]doctor.Members{}
 	for _, p := range found.Problems {

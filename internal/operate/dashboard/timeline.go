@@ -29,7 +29,7 @@ type Entry struct {
 	Outcome string               `json:"outcome,omitempty"`
 	// Subject is set with Span, and says what was rolled out: app, set or release.
 	Subject string `json:"subject,omitempty"`
-	// Event is the Event of the record.
+	// Event is copied from the history record. The page uses it to recognize entries such as "master_changed".
 	Event records.Event `json:"event,omitempty"`
 	// Loss is set if the entry reports the loss of a node with processes. The page shows their failover as one row.
 	Loss *records.NodeLoss `json:"loss,omitempty"`

@@ -41,7 +41,7 @@ type Record struct {
 	Rollout string `json:"rollout,omitempty" xmlrpc:"rollout,omitempty"`
 	// Span is set with EventRolloutEnded and EventRolloutReported, except by releases up to 0.4.
 	Span *RolloutSpan `json:"span,omitempty" xmlrpc:"span,omitempty"`
-	// Loss is set with EventNodeLost if NewNodeLoss has a result, except by releases up to 0.5.
+	// Loss is set only with EventNodeLost. It is nil if NewNodeLoss returned nil, and in records of releases up to 0.5.
 	Loss *NodeLoss `json:"loss,omitempty" xmlrpc:"loss,omitempty"`
 
 	// Job is set in a record of the kind Process if the process has a schedule.

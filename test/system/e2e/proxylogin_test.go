@@ -29,7 +29,8 @@ func serveIdentity(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestSingleSignOnAsPrinted runs both recipes of docs/cluster/access.md, on a daemon that gets the section by reread.
+// TestSingleSignOnAsPrinted runs both single sign-on recipes of docs/cluster/access.md. The running daemon loads their
+// configuration with reread.
 func TestSingleSignOnAsPrinted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)

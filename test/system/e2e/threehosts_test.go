@@ -147,8 +147,7 @@ func matchesShown(output, shown string) bool {
 	return regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(shown), "…", ".*") + "$").MatchString(output)
 }
 
-// firstAppSections returns the part of docs/start/first-app.md that begins with the section first, and ends before
-// the section end.
+// firstAppSections returns the text of docs/start/first-app.md between two headings, whose titles are first and end.
 func firstAppSections(t *testing.T, first, end string) string {
 	t.Helper()
 	_, rest := splitPage(t, "start/first-app.md", "\n## "+first+"\n")

@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
-// TestTroubles makes the troubles of docs/operate/troubleshooting.md, except for a host without memory, and expects the
-// messages of that page.
+// TestTroubles reproduces the problems in docs/operate/troubleshooting.md, except for a host that is out of memory, and
+// expects the messages that the page shows.
 func TestTroubles(t *testing.T) {
 	t.Parallel()
 	if os.Getuid() != 0 {

@@ -40,8 +40,8 @@ func TestReplaceSupervisor(t *testing.T) {
 	playReplaceSupervisor(t, t.TempDir())
 }
 
-// TestTutorialsAfterLogin plays those two pages one after another with one home folder, for a reader who has logged in to
-// a server as in docs/start/first-app.md. No command may reach that server.
+// TestTutorialsAfterLogin plays docs/programs/configuration.md and docs/migrate/supervisor.md with one home folder, for
+// a reader who has logged in to a server as in docs/start/first-app.md. No command may reach that server.
 func TestTutorialsAfterLogin(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

@@ -27,7 +27,7 @@ func TestApplicationsShareOnePage(t *testing.T) {
 	w.must(os.WriteFile(filepath.Join(dir, "supvisors.conf"), []byte(app), 0o644))
 	h.admin(t, "", "deploy", "--soak", "0", "--parallel", "3", dir)
 
-	// The program with the domain of store has no replicas.
+	// In store, the program that serves the domain has no replicas, so the app is "partly stopped".
 	for _, c := range []struct{ name, outcome string }{{"shop", "shop is served."}, {"store", "store is partly stopped."}} {
 		name := c.name
 		tb.visit(h.site + "ui/apps/" + name)

@@ -3,7 +3,7 @@
 // An entry that names its roll-out may lie this many seconds outside of it, because the clocks of the nodes differ.
 const maxSkew = 30;
 
-// rolloutCommand returns the name of the command that starts a roll-out like the one that has ended with result.
+// rolloutCommand returns the supervisorctl command for the kind of roll-out that the history entry result reports.
 export const rolloutCommand = (/** @type {Doc.Entry} */ result) => (result.subject === 'set' ? 'apply' : 'deploy');
 
 export const beganAt = (/** @type {Doc.Entry} */ result) => Date.parse(result.span.began) / 1000;

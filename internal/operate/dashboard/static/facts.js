@@ -94,8 +94,8 @@ export const isIdleCopy = (c) => ['STOPPED', 'EXITED'].includes(c.state) && c.ne
 // isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
 export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
 
-// healthOf returns the daemon's word for an application: ok, degraded, down, stopped, deploying or unknown. The daemon
-// withholds the word from a user who may access only a part of the application.
+// healthOf returns the health of an application: ok, degraded, down, stopped, deploying or unknown. It returns
+// undefined if the user may access only a part of the application.
 export const healthOf = (/** @type {string} */ name) => state.health.get(name);
 
 // describeOperationalStatus returns the failure that the rules define for an application, or "" if it has none.

@@ -47,10 +47,11 @@ function isStepOf(e, { loss, missing, began, ended }) {
 }
 
 /**
- * separateFailoverSteps takes the steps of failovers out of a list. It returns the remaining entries, and the failover
- * of each loss among them. The steps include the loss itself. Both arguments are newest first.
+ * separateFailoverSteps removes the steps of failovers from list. It returns the remaining entries, and a map from each
+ * entry about a lost node to its failover. That entry stays in the list, and is also one of the failover's steps.
+ * Both arguments are sorted newest first.
  * @param {Doc.Entry[]} list
- * @param {Doc.Entry[]} all has the steps of deploys too, because a deploy may restart a process of a lost node.
+ * @param {Doc.Entry[]} all Also has the steps of deploys, because a deploy may restart a process of a lost node.
  */
 export function separateFailoverSteps(list, all) {
   const oldestFirst = all.toReversed();

@@ -71,7 +71,7 @@ function Reason({ name, word }) {
   useLayoutEffect(() => { ref.current.showModal(); }, []);
   const a = !findProcess(name) && !findNode(name) && findApp(name);
   const unhealthy = a ? a.processes.filter((p) => stateStyle(displayState(p))[1] !== 'good') : [];
-  // The daemon explains a deployed app as a whole.
+  // For a deployed app, the dialog requests one explanation of the whole app instead of one for each process.
   const isDeployedApp = a && a.processes.some((p) => p.replica) && state.rollouts.has(name);
   const past = findProcess(name) ? { name } : a ? { app: name } : { node: name };
   return html`<dialog class="why" ref=${ref} aria-labelledby="why" onClose=${() => { subject = null; notify('why'); }}

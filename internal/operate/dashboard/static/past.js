@@ -91,7 +91,10 @@ function Rollout({ result, steps }) {
     facts=${facts} steps=${steps} />`;
 }
 
-/** describeFailover says only what the history has recorded. @param {Failover} failover */
+/**
+ * describeFailover summarizes a failover from the history alone. The current state of the processes may differ.
+ * @param {Failover} failover
+ */
 function describeFailover({ loss, restarts, missing }) {
   const count = loss.loss.processes.length;
   const all = count === 1 ? 'its process' : `its ${count} processes`;
@@ -160,10 +163,13 @@ function useFoldKey() {
   };
 }
 
-/** buildRows folds roll-outs, failovers and repeats. @param {Doc.Entry[]} list */
+/**
+ * buildRows collapses each roll-out, each failover and each series of repeated entries into one row.
+ * @param {Doc.Entry[]} list
+ */
 function buildRows(list, filter) {
   const deploys = separateDeploySteps(list);
-  // A filter may hide the restarts, from which the outcome of a failover is read.
+  // Failovers are not collapsed in a filtered list, because the filter may hide the restarts that show their outcome.
   const isFiltered = Object.entries(filter).some(([name, value]) => value && name !== 'since');
   const { rest, failovers } = isFiltered ? { rest: deploys.rest, failovers: new Map() }
     : separateFailoverSteps(deploys.rest, list);

@@ -113,7 +113,7 @@ export function ProblemCard({ w, deployments, isBare, isHeaded }) {
     ${w.since > 0 && html` <span class="muted">for <${Since} t=${w.since} /></span>`}`;
   const text = html`<p>${w.text}</p>`;
   const impact = w.impact && html`<p><span class="muted">Impact:</span> ${w.impact}</p>`;
-  // The text about a node is a technical reason, which matters less than the state of its programs.
+  // For a node, the impact on its programs comes first, because the text gives only the technical reason.
   const description = node ? [subject, impact, text] : [subject, text, impact];
   return html`<li data-row>${!isHeaded && html`<${State} word=${w.failure ? 'bad' : 'warn'} as=${w.check.toUpperCase()} />`}
     <div class="grow">${isHeaded ? text : description}

@@ -42,8 +42,8 @@ const Output = ({ label, lines }) => lines.length > 0
   && html`<pre class="tail" tabindex="0" role="log" aria-label=${label}>${cleanOutput(lines.join('\n'))}</pre>`;
 
 /**
- * remarks returns the notes that add something to Progress: warnings, results, and the waits that may still last. A
- * node of an earlier release sends no kinds, so its notes appear only in the log.
+ * remarks returns the notes to show in addition to Progress: warnings, results, and what each node is still waiting
+ * for. Nodes that run an earlier release send notes without a kind, so their notes appear only in the log.
  * @param {Doc.Rollout} r
  */
 function remarks(r) {

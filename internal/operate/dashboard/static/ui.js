@@ -59,7 +59,7 @@ export const State = ({ word, as = word, kind }) => {
   return html`<span class="st ${colour}"><${Icon} name=${icon} />${as}</span>`;
 };
 
-// Health shows the one word for the state of an application.
+// Health shows the health of an application, such as "ok" or "degraded".
 export const Health = ({ name }) => healthOf(name) && html`<${State} word=${healthOf(name)} />`;
 
 // Button draws a button. If mutates is set, the button changes the cluster and is hidden from read-only users.

@@ -29,7 +29,7 @@ const followsRules = (/** @type {Doc.Application} */ a) => state.cluster.cluster
 
 export function ApplicationPage({ args: [name], query }) {
   useStore('cluster');
-  // A release need not have a group of its name, and an app that is scaled to 0 has no processes. Then a is undefined.
+  // `a` is undefined for a release without a group of the same name, and for an app that is scaled to 0.
   const a = findApp(name);
   const { deployments, error } = useDeployments();
   const d = deployments.find((x) => x.name === name);
@@ -40,7 +40,7 @@ export function ApplicationPage({ args: [name], query }) {
   const processes = (a || d)?.processes || [];
   // Replicas have their own table, unless their programs could not be loaded.
   const unlisted = processes.filter((p) => !a || !p.replica || (loaded.error && !programs.length));
-  // Roll back comes last, because only a later response tells whether the user gets that button.
+  // The "Roll back" button depends on a later response. It comes last, so that it does not shift the other buttons.
   const acts = html`${a && html`<${Actions} a=${a} programs=${programs} isLoading=${!loaded.value && !loaded.error}
     query=${query} />`}${d && html`<${RollbackButton} d=${d} />`}`;
   return html`<${Head} kind="application" title=${name} acts=${acts}>
@@ -67,8 +67,8 @@ export function ApplicationPage({ args: [name], query }) {
 }
 
 /**
- * Actions draws every button in its final place at once. The programs decide whether replicas restart in turn, so an
- * inactive Restart holds the place while they load.
+ * Actions draws the buttons so that they do not move while the page loads. Whether Restart is a rolling restart depends
+ * on the programs, so a disabled Restart button serves as a placeholder until the programs have loaded.
  * @param {{ a: Doc.Application, programs: Program[], isLoading: boolean, query: Record<string, string> }} props
  */
 function Actions({ a, programs, isLoading, query }) {

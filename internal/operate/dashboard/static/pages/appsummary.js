@@ -1,5 +1,5 @@
-// This module opens the page of an application. It says whether the application is served, and is the one place on
-// that page that names the nodes that are down.
+// This module draws the summary at the top of an application's page. The summary says whether the application is
+// served, and is the only place on that page that names the nodes that are down.
 import { html, NodeLink, plural } from '../ui.js';
 import { state } from '../store.js';
 import { countCopies, describeOperationalStatus, healthOf, isIdleJob, isLost, isNodeDown, isServing,
@@ -7,12 +7,12 @@ import { countCopies, describeOperationalStatus, healthOf, isIdleJob, isLost, is
 import { Commit } from '../commit.js';
 import { UnknownProblems } from '../problem.js';
 
-// These tables complete a sentence that begins with the name of an application. The keys are the words of healthOf.
+// These tables complete a sentence that begins with the name of an application. The keys are the results of healthOf.
 const outcomes = {
   ok: 'is served', degraded: 'is served, but has a problem', down: 'is not served', stopped: 'is stopped',
   deploying: 'is changing its version', unknown: 'is in an unknown state, because the cluster is still forming',
 };
-// An application that has only jobs or steps serves nobody between their runs.
+// idleOutcomes applies while no process runs, for example between the runs of jobs, when "is served" would be wrong.
 const idleOutcomes = { ...outcomes, ok: 'has nothing to run now', degraded: 'has a problem' };
 
 /** @type {(running: number, processes: Doc.Process[]) => string} */
@@ -26,7 +26,7 @@ function describeCounts(running, processes) {
   ].filter(Boolean).join(', ');
 }
 
-// DownNodes explains the gaps in all sections of the page.
+// DownNodes names the nodes that are down, and warns that the page lacks their data.
 function DownNodes() {
   const down = state.nodes.filter((n) => !isServing(n));
   if (!down.length) return null;
@@ -44,7 +44,7 @@ export function AppSummary({ name, a, processes, programs, version }) {
   const health = healthOf(name);
   const running = processes.reduce((sum, p) => sum + countCopies(p).up, 0);
   const failure = a && describeOperationalStatus(a);
-  // A user's stop is no problem, so an application stays ok without its site or without a required process.
+  // The health stays "ok" if a user has stopped the site or a required process, so the summary points out that case.
   const sites = programs.filter((p) => p.domains);
   const isSiteStopped = sites.length > 0 && sites.every((p) => p.desired === 0);
   const isPartlyStopped = health === 'ok' && (isSiteStopped || a?.major);

@@ -53,7 +53,10 @@ const orders = {
 };
 const sortRows = (/** @type {NodeRow[]} */ rows, order) => rows.toSorted((a, b) => order(b) - order(a));
 
-/** mostUrgent returns at most count rows, or all rows in their order if they fit. @param {NodeRow[]} rows */
+/**
+ * mostUrgent returns the count most urgent rows. If there are at most count rows, it keeps their order.
+ * @param {NodeRow[]} rows
+ */
 export const mostUrgent = (rows, count) => (rows.length > count ? sortRows(rows, urgency).slice(0, count) : rows);
 
 /** ProcessCount links to the processes of a serving node. @param {NodeRow} props */

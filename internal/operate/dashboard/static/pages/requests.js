@@ -9,7 +9,8 @@ const statusAbandoned = 499;
 const formatLatency = (/** @type {number} */ s) => (s >= 1 ? `${s.toFixed(1)} s` : `${Math.ceil(1000 * s)} ms`);
 
 /**
- * describeTraffic replaces the daemon's summary, which would name a lost node again for each program.
+ * describeTraffic summarizes the requests to a program. The page does not use the daemon's summary, because that text
+ * would repeat the name of a lost node for each program.
  * @param {Doc.Traffic} t
  */
 export function describeTraffic(t) {

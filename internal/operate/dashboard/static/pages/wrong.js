@@ -67,7 +67,7 @@ export function Problems({ deployments, programs }) {
   const running = deployments.filter((d) => d.rollout.state === 'running');
   const others = failures().filter((w) => !isAboutLoss(w));
   const isWrong = failures().length > 0 || !!state.cluster.loss;
-  // It goes without saying that a lost node does not report its own problems.
+  // The page already reports lost nodes, so it omits the note that their problems are unknown.
   const isOnlyLossUnknown = state.problems.known && state.problems.unknown.every(isLostNick);
   return html`${running.map((d) => html`<${RunningDeploy} key=${d.name} d=${d} />`)}
     ${!isWrong && !running.length && html`<${NoFailure} programs=${programs} />`}
