@@ -22,7 +22,7 @@ func (o *operations) awaitSequenceMethod() rpc.Method {
 		Params: []rpc.Param{{
 			Name: param.Application.Name,
 			Kind: rpc.String,
-			Doc:  "name of the application, or * for the failures of all applications with a start_sequence",
+			Doc:  "name of the application, or * for all that have a start_sequence and a major failure",
 		}},
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the result of the sequence", Type: ops.SequenceResult{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {

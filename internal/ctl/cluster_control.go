@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/rpc"
 )
 

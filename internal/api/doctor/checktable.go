@@ -240,7 +240,7 @@ var checkTable = []struct {
 		},
 		{
 			Check: Deploy,
-			Meaning: "An app's last deploy or migration has failed, or the rollback of a code-only deploy. This warning does not " +
+			Meaning: "An app's last deploy or migration has failed, or the rollback of a code-only deploy has. This warning does not " +
 				"change the exit status of `doctor`. Only a failed first deploy makes the app `down`.",
 			Remedy: "Correct the app and deploy again. A successful roll-out ends the warning.",
 

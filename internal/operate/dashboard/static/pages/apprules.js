@@ -5,7 +5,7 @@ import { pagePath } from '../router.js';
 const maxNames = 5;
 
 const startingFailures = {
-  ABORT: 'The start sequence ends, and the processes that run keep running.',
+  ABORT: 'The start sequence ends, and the processes that it has started keep running.',
   STOP: 'The cluster stops the application.',
   CONTINUE: 'The start sequence continues.',
 };
@@ -13,7 +13,7 @@ const startingFailures = {
 const leftToAutorestart = 'Its own node restarts it, if its autorestart option says so.';
 const always = (/** @type {string} */ text) => ({ crash: text, loss: text });
 const runningFailures = {
-  CONTINUE: { crash: leftToAutorestart, loss: 'It stays down until a node returns, or until you start it.' },
+  CONTINUE: { crash: leftToAutorestart, loss: 'It stays down until a node that may run it returns, or until you start it.' },
   RESTART_PROCESS: { crash: leftToAutorestart, loss: 'The cluster starts it on another node that its rules allow.' },
   STOP_APPLICATION: always('The cluster stops the whole application.'),
   RESTART_APPLICATION: always('The cluster restarts the whole application.'),
