@@ -32,7 +32,7 @@ for start sequences, or if you come from Python Supvisors.`,
 
 const dailyFooter = `
 "help COMMAND" explains a command. "help all" lists all other commands too, such
-as update, scale, secret, history, drain and upgrade.
+as update, plan, scale, secret, top, history, crashes, drain and upgrade.
 `
 
 // dailyOverview lists the routes, each with its advice and the summaries of its commands.
