@@ -72,6 +72,8 @@ func askPeer(t *testing.T, paths []string) []map[string]any {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), program, "-X", "utf8", "-W", "ignore", "-c", peer)
+	// Without a locale, Python would add LC_CTYPE to its environment, which error messages list.
+	t.Setenv("PYTHONCOERCECLOCALE", "0")
 	var stderr bytes.Buffer
 	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), &stderr
 	output, err := cmd.Output()
