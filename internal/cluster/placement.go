@@ -362,11 +362,12 @@ func (c *Core) assignNumbered(app *application) {
 		groups[program] = append(groups[program], p)
 	}
 	for _, program := range programs {
-		c.assignGroup(groups[program])
+		c.assignGroup(groups[program], app.listIndexes(program))
 	}
 }
 
-func (c *Core) assignGroup(procs []*proc) {
+// assignGroup assigns the processes of one program. indexes is the result of listIndexes for that program.
+func (c *Core) assignGroup(procs []*proc, indexes []int) {
 	slices.SortStableFunc(procs, func(a, b *proc) int { return cmp.Compare(a.info().Index, b.info().Index) })
 	count := map[*node]int{}
 	for _, p := range procs {
@@ -385,11 +386,27 @@ func (c *Core) assignGroup(procs []*proc) {
 		if len(nodes) == 0 {
 			continue
 		}
-		p.assigned = slices.MinFunc(nodes, func(a, b *node) int { return cmp.Compare(count[a], count[b]) })
+		emptiest := slices.MinFunc(nodes, func(a, b *node) int { return cmp.Compare(count[a], count[b]) })
+		nodes = matching(nodes, func(n *node) bool { return count[n] == count[emptiest] })
+		// An update may have removed processes before p for a moment. Their nodes must stay free for them.
+		known, _ := slices.BinarySearch(indexes, p.info().Index)
+		missing := max(p.info().Index-known, 0)
+		p.assigned = nodes[min(missing, len(nodes)-1)]
 		count[p.assigned]++
 		c.touchProcess(p)
 		c.log(Info, "process %s is assigned to %s", p.ns, p.assigned)
 	}
+}
+
+// listIndexes returns the sorted indexes of the known processes of a program.
+func (a *application) listIndexes(program string) (indexes []int) {
+	for _, p := range a.unreplicated() {
+		if info := p.info(); info.Program == program {
+			indexes = append(indexes, info.Index)
+		}
+	}
+	slices.Sort(indexes)
+	return indexes
 }
 
 // pickAny returns the first stopped process that matches and that some node can run, or nil.

@@ -5,6 +5,13 @@ import (
 	"testing"
 )
 
+// An update removes worker_1 from the Master's list at the moment at which the Master assigns worker_2 to a node.
+func TestAssignmentDuringUpdate(t *testing.T) {
+	if _, err := (Reboots{Seed: 20270104000915, Quiet: true}).Run(); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestSimulationReboots runs the Reboots scenario with many seeds. A failure message shows how to replay the
 // seed.
 func TestSimulationReboots(t *testing.T) {
