@@ -361,12 +361,16 @@ func (c *Core) assignNumbered(app *application) {
 		}
 		groups[program] = append(groups[program], p)
 	}
+	if len(programs) == 0 {
+		return
+	}
+	indexes := app.indexesByProgram()
 	for _, program := range programs {
-		c.assignGroup(groups[program], app.listIndexes(program))
+		c.assignGroup(groups[program], indexes[program])
 	}
 }
 
-// assignGroup assigns the processes of one program. indexes is the result of listIndexes for that program.
+// assignGroup assigns the processes of one program. indexes is that program's entry in indexesByProgram.
 func (c *Core) assignGroup(procs []*proc, indexes []int) {
 	slices.SortStableFunc(procs, func(a, b *proc) int { return cmp.Compare(a.info().Index, b.info().Index) })
 	count := map[*node]int{}
@@ -398,14 +402,16 @@ func (c *Core) assignGroup(procs []*proc, indexes []int) {
 	}
 }
 
-// listIndexes returns the sorted indexes of the known processes of a program.
-func (a *application) listIndexes(program string) (indexes []int) {
+// indexesByProgram returns the sorted indexes of the known processes of each program.
+func (a *application) indexesByProgram() map[string][]int {
+	indexes := map[string][]int{}
 	for _, p := range a.unreplicated() {
-		if info := p.info(); info.Program == program {
-			indexes = append(indexes, info.Index)
-		}
+		info := p.info()
+		indexes[info.Program] = append(indexes[info.Program], info.Index)
 	}
-	slices.Sort(indexes)
+	for _, list := range indexes {
+		slices.Sort(list)
+	}
 	return indexes
 }
 
