@@ -43,9 +43,10 @@
 //
 // Starting and stopping. Events only issue tickets (tickets.go): the requests of clients in request*.go and
 // sequence*.go, and elections, returning nodes and updates in autostarts.go. Package plan decides about each ticket
-// from the values in planinput.go, and starter.go carries out its verdicts. placement.go and together.go choose the
-// nodes, orders.go sends and receives the orders, and startprogress.go follows a start to its end. stopper.go has the
-// stops. takeover.go continues the sequences of a lost node. predict*.go play a request on a copy of the Core.
+// from the values in planinput.go, and starter.go carries out its verdicts. placement.go, numbered.go and together.go
+// choose the nodes, orders.go sends and receives the orders, and startprogress.go follows a start to its end.
+// stopper.go has the stops. takeover.go continues the sequences of a lost node. predict*.go play a request on a copy of
+// the Core.
 //
 // Desired state. records.go replicates what users have requested, and desired.go derives which processes should run.
 // done.go and downtime.go remember the past of a process, and missing.go explains why it does not run. recordstore.go

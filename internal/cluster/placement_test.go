@@ -316,6 +316,36 @@ func TestAssignments(t *testing.T) {
 	l.wantOrders("start_process work:p_02 on n3")
 }
 
+// An update adds processes one by one and in the order of their names, so p_10 arrives before p_2.
+func TestAssignmentIgnoresOrderOfArrival(t *testing.T) {
+	const text = `<application name="work"><programs><program pattern="p_"><identifiers>IDENTIFIERS</identifiers></program></programs></application>`
+	for identifiers, want := range map[string]string{
+		"#": "n1 n2 n3 n1 n2 n3 n1 n2 n3 n1 n2 n3",
+		"@": "n1 n2 n3 - - - - - - - - -",
+	} {
+		for _, order := range [][]int{
+			{0, 1, 10, 11, 2, 3, 4, 5, 6, 7, 8, 9},
+			{11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0},
+			{7, 2, 11, 0, 5, 9, 1, 4, 10, 3, 8, 6},
+		} {
+			l := operation(t, strings.ReplaceAll(text, "IDENTIFIERS", identifiers), nil)
+			got := slices.Repeat([]string{"-"}, len(order))
+			for _, i := range order {
+				l.info("n1", stopped(fmt.Sprintf("work:p_%d", i)))
+				l.c.assignNumbered(l.c.byApp["work"])
+			}
+			for i := range got {
+				if n := l.proc(fmt.Sprintf("work:p_%d", i)).assigned; n != nil {
+					got[i] = n.id.Nick
+				}
+			}
+			if strings.Join(got, " ") != want {
+				t.Errorf("%s in the order %v: got %v, want %s", identifiers, order, got, want)
+			}
+		}
+	}
+}
+
 // TestPickAny checks that pickAny returns the first matching stopped process that some node can run.
 func TestPickAny(t *testing.T) {
 	l := operation(t, loadRules, nil, "x:x60", "x:x61", "x:some")
