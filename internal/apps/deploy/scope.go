@@ -90,6 +90,7 @@ func setScope(o *rollout.Request, preflights map[string]preflightResult, v *clus
 			groups[change.Application], scope[wholeGroup(change.Application)] = true, true
 		}
 		maps.Copy(autostart, newNameSet(s.Scope.Autostart))
+		maps.Copy(autostart, newNameSet(listNewSteps(v, s.Sequence)))
 	}
 	tolerated := nameSet{}
 	for group := range groups {
@@ -99,6 +100,21 @@ func setScope(o *rollout.Request, preflights map[string]preflightResult, v *clus
 	}
 	o.Scope, o.Tolerated, o.Autostart = scope.sorted(), tolerated.sorted(), autostart.sorted()
 	o.HasScope = true
+}
+
+// listNewSteps returns the required steps that a set adds to an existing application with a start_sequence. The request
+// must name them, because the cluster may remember a success from before an earlier set removed the step.
+func listNewSteps(v *cluster.View, changes []sequenceChange) (names []string) {
+	if v == nil {
+		return nil
+	}
+	for _, c := range changes {
+		isNewMember := v.Application(c.Process.Group) != nil && v.Process(c.Process) == nil
+		if c.Kind == addsStep && c.Application > 0 && isNewMember {
+			names = append(names, fullName(c.Process))
+		}
+	}
+	return names
 }
 
 // namesNotRunning returns the processes of a group that are not RUNNING anywhere. If none is RUNNING, it returns the

@@ -44,4 +44,11 @@ ends_with 0 'is in use' apply
 version 5 migrate 0 n2
 ends_with 0 'started shop:migrate' apply
 ran web1 migrate migrate web3 web4 migrate web5
+
+# That also holds if no other program changes.
+version 5
+ends_with 0 'is in use' apply
+version 5 migrate 0 n2
+ends_with 0 'started shop:migrate' apply
+ran web1 migrate migrate web3 web4 migrate web5 migrate
 right "the new step runs once before web restarts, and its failure leaves web alone"
