@@ -42,7 +42,7 @@ func (o *operations) doctorMethod() rpc.Method {
 }
 
 // listProblems implements ops.doctor. It returns the problems of the cluster, and the selected nodes' own problems.
-// A node whose call fails is skipped, unless all calls fail or the result would otherwise be empty.
+// A node that does not answer is a problem itself. The method fails if no node answers.
 func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err error) {
 	self := o.history.Node()
 	targets := []topology.Target{{Name: self}}
@@ -88,18 +88,21 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 			found[i].Problem = "on " + p.Node + ", " + p.Problem
 		}
 	}
-	if len(found) == 0 {
-		found = append(found, describeUnanswered(targets, errs)...)
-	}
+	found = append(found, describeUnanswered(targets, errs, found)...)
 	slices.SortStableFunc(found, func(a, b ops.Problem) int { return cmp.Compare(problemRank(a), problemRank(b)) })
 	return found, ctx.Err()
 }
 
-// describeUnanswered returns a problem for each node that has not answered, although the cluster still counts it as
-// reachable. errs has the result of the call for each target. An RPC fault counts as a response.
-func describeUnanswered(targets []topology.Target, errs []error) (found []ops.Problem) {
+// describeUnanswered returns a problem for each node that has not answered, unless the cluster or one of the known
+// problems already counts it as unreachable. errs has the result of the call for each target. An RPC fault counts as a
+// response.
+func describeUnanswered(targets []topology.Target, errs []error, known []ops.Problem) (found []ops.Problem) {
 	for i, t := range targets {
-		if _, isFault := errors.AsType[*rpc.Fault](errs[i]); errs[i] != nil && !isFault && t.Problem == "" {
+		_, isFault := errors.AsType[*rpc.Fault](errs[i])
+		saysUnreachable := func(p ops.Problem) bool {
+			return p.Name == t.Name && (p.Check == string(doctor.Lost) || p.Check == string(doctor.Ports))
+		}
+		if errs[i] != nil && !isFault && t.Problem == "" && !slices.ContainsFunc(known, saysUnreachable) {
 			found = append(found, listing.Problem(doctor.Unanswered(t.Name, errs[i])))
 		}
 	}

@@ -266,25 +266,48 @@ func TestDoctor(t *testing.T) {
 }
 
 func TestDoctorNamesNodeThatDoesNotAnswer(t *testing.T) {
-	for failure, want := range map[error]int{errors.New("connection refused"): 1, rpc.NewFault(rpc.Forbidden, ""): 0} {
+	refused := errors.New("connection refused")
+	for name, tt := range map[string]struct {
+		failure error
+		listed  []doctor.Problem
+		want    string
+	}{
+		"no other problem": {failure: refused, want: "lost n2"},
+		"a fault":          {failure: rpc.NewFault(rpc.Forbidden, "")},
+		"another problem": {
+			failure: refused,
+			listed:  []doctor.Problem{{Severity: doctor.Error, Check: doctor.Fatal, Name: "cat", Node: "n1"}},
+			want:    "fatal cat, lost n2",
+		},
+		"the node is known to be unreachable": {
+			failure: refused,
+			listed:  []doctor.Problem{{Severity: doctor.Error, Check: doctor.Ports, Name: "n2", Node: "n1"}},
+			want:    "ports n2",
+		},
+	} {
 		log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(log.Close)
 		log.SetNode("n1")
-		w := &apitest.ScriptedCluster{Calls: func(string, []any) (any, error) { return nil, failure }}
+		w := &apitest.ScriptedCluster{Calls: func(string, []any) (any, error) { return nil, tt.failure }}
 		d := apitest.NewDaemon(t, "[program:cat]\ncommand=cat\n", func(d *apitest.Daemon) {
 			apitest.AddCluster(&d.Deps, w, cluster.Config{})
-			d.Deps.History, d.Deps.Examine = log, func(context.Context) doctor.List { return doctor.List{} }
+			d.Deps.History = log
+			d.Deps.Examine = func(context.Context) doctor.List { return doctor.List{Problems: tt.listed} }
 		})
-		var got []doctor.Problem
+		var problems []doctor.Problem
 		value, err := d.Call("ops.doctor", rpc.Map{{Name: "merged", Value: true}})
 		if err == nil {
-			err = rpc.Assign(&got, value)
+			err = rpc.Assign(&problems, value)
 		}
-		if err != nil || len(got) != want || want > 0 && got[0].Name != "n2" {
-			t.Errorf("n2 fails with %q: got %+v, %v; want %d problems of n2", failure, got, err, want)
+		var got []string
+		for _, p := range problems {
+			got = append(got, string(p.Check)+" "+p.Name)
+		}
+		if err != nil || strings.Join(got, ", ") != tt.want {
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, tt.want)
 		}
 	}
 }

@@ -187,7 +187,7 @@ func Unanswered(nick string, err error) Problem {
 		Severity: Warning,
 		Check:    Lost,
 		Name:     nick,
-		Problem:  "the node has not answered, so its problems are unknown: " + err.Error(),
+		Problem:  "the node has not answered, and may have problems that are not listed (" + err.Error() + ")",
 		Hint:     "run supervisorctl doctor again in a few seconds",
 		Instance: "unanswered",
 	}
