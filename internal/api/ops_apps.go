@@ -122,6 +122,8 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 		members := doctor.Members{Programs: view.ProgramsOf(name)}
 		if isNamed {
 			members.Managed = listing.VisibleManaged(view, client, name)
+			seesAll := len(members.Managed) > 0 && client.MayAccessAll(name)
+			members.HasMajorFailure = seesAll && view.Application(name).Major
 		}
 		app := newApp(name, members, view, list, client)
 		switch {
@@ -185,7 +187,8 @@ func newApp(name string, members doctor.Members, view *cluster.View, list doctor
 		app.Programs = append(app.Programs, newManagedProgram(view, p, list))
 	}
 	problems := list.OfApp(name)
-	health := doctor.JudgeApplication(doctor.Members{Programs: visible, Managed: members.Managed}, problems)
+	members.Programs = visible
+	health := doctor.JudgeApplication(members, problems)
 	app.Health, app.State = string(health), health.State()
 	app.Problems = listing.Problems(problems)
 	return app

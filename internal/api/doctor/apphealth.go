@@ -32,16 +32,23 @@ type Members struct {
 	Managed  []*cluster.ProcessView // the processes that rules place
 	// Unmanaged are the processes that each node starts itself. Their states count only if the other fields are empty.
 	Unmanaged []*cluster.ProcessView
+	// HasMajorFailure is true if the rules count the application as not working, as when a required program is down.
+	HasMajorFailure bool
 }
 
 // JudgeApplication returns the health of an application of any kind, for `supervisorctl apps` and the dashboard. An
 // application without members is down, as after a failed first deploy.
 func JudgeApplication(m Members, problems []Problem) AppHealth {
 	switch {
-	case len(m.Managed) > 0 && len(m.Programs) > 0:
-		return JudgeManaged(m.Managed, problems).combine(JudgeApp(m.Programs, problems))
 	case len(m.Managed) > 0:
-		return JudgeManaged(m.Managed, problems)
+		health := JudgeManaged(m.Managed, problems)
+		if len(m.Programs) > 0 {
+			health = health.combine(JudgeApp(m.Programs, problems))
+		}
+		if health == AppDegraded && m.HasMajorFailure {
+			return AppDown
+		}
+		return health
 	case len(m.Programs) == 0 && len(m.Unmanaged) > 0:
 		return judgeUnmanaged(m.Unmanaged, problems)
 	}

@@ -25,7 +25,7 @@ func judgeApps(shown, scheduler *cluster.View, found doctor.List) HealthByApp {
 	}
 	for _, a := range shown.Applications {
 		if a.Rules.Managed {
-			members[a.Name] = doctor.Members{Managed: shown.ManagedProcessesOf(a.Name)}
+			members[a.Name] = doctor.Members{Managed: shown.ManagedProcessesOf(a.Name), HasMajorFailure: a.Major}
 		} else {
 			members[a.Name] = doctor.Members{Unmanaged: a.Processes}
 		}
