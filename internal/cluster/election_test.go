@@ -111,6 +111,36 @@ func TestTerms(t *testing.T) {
 	}
 }
 
+// Beside a node with release 0.5, a busy Master delays the admission of another Master. Until then, the two must not
+// raise their terms against each other. The simulations cannot show this, because all their nodes have this release.
+func TestMasterOutbidsOnlyItsFollowers(t *testing.T) {
+	const text = `<application name="shop"><programs><program name="web"/></programs></application>`
+	l := operation(t, text, nil, "shop:web")
+	l.step(PeerLeft{Identifier: "n3"})
+	withoutN3 := l.modes(Operation, "n1")
+	withoutN3.Instances["n3"] = InstanceStopped
+	l.peerModes("n2", withoutN3)
+	l.ask(StartProcesses{Namespec: "shop:web"})
+	term := l.c.self.modes.Term
+
+	l.step(PeerJoined{Identity: Identity{Identifier: "n3", Nick: "n3"}})
+	rival := l.report("n3", "shop:web")
+	rival.Modes = l.modes(Operation, "n3")
+	rival.Modes.Term = term + 5
+	l.step(PeerReport{Report: rival})
+	l.wait(time.Second)
+	l.wantState(Operation)
+	if got := l.c.self.modes.Term; got != term {
+		t.Errorf("beside another Master, the term is %d, want %d", got, term)
+	}
+
+	withoutN3.Term = term + 9
+	l.peerModes("n2", withoutN3)
+	if got := l.c.self.modes.Term; got != term+10 {
+		t.Errorf("beside a follower in term %d, the term is %d, want %d", term+9, got, term+10)
+	}
+}
+
 // TestOrderTerms checks that orders from an earlier term are rejected, regardless of the sender.
 func TestOrderTerms(t *testing.T) {
 	ns := process.ParseNamespec("shop:db")

@@ -69,13 +69,6 @@ func TestPlanted(t *testing.T) {
 			Violation: "carries out an order of term",
 		},
 		{
-			Fault:   "two Masters outbid each other's term",
-			File:    "internal/cluster/fsm.go",
-			Fix:     "isFollowerAhead) {",
-			Without: "isFollowerAhead) && false || c.election.latestTerm() > c.self.modes.Term {",
-			Test:    "TestSimulationNeeds", Violation: "is in term",
-		},
-		{
 			Fault: "a start sequence starts a frozen process",
 			File:  "internal/cluster/plan/decide.go", Fix: "case e.isBlockedByFreeze():", Without: "case false:",
 			Test: "TestSimulationFreeze", Violation: "starts the frozen",
