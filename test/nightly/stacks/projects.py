@@ -85,6 +85,7 @@ class Project(NamedTuple):
     visit: Step  # runs after each deploy, and after the drain
     finish: Step | None  # runs once, after the last visit
     is_sticky: bool
+    has_exclusive_program: bool
 
 
 PROJECTS: dict[str, Project] = {}
@@ -95,10 +96,15 @@ def visit_front_page(site: Site) -> None:
 
 
 def project(
-    rows: str, visit: Step = visit_front_page, finish: Step | None = None, is_sticky: bool = False
+    rows: str,
+    visit: Step = visit_front_page,
+    finish: Step | None = None,
+    is_sticky: bool = False,
+    has_exclusive_program: bool = False,
 ) -> Callable[[Step], Step]:
     def register(lay_out: Step) -> Step:
-        PROJECTS[lay_out.__name__.replace("_", "-")] = Project(rows.split(", "), lay_out, visit, finish, is_sticky)
+        name = lay_out.__name__.replace("_", "-")
+        PROJECTS[name] = Project(rows.split(", "), lay_out, visit, finish, is_sticky, has_exclusive_program)
         return lay_out
 
     return register
@@ -415,7 +421,7 @@ def visit_channels(site: Site) -> None:
         time.sleep(0.1)
 
 
-@project("Channels, Celery beat", visit_channels, is_sticky=True)
+@project("Channels, Celery beat", visit_channels, is_sticky=True, has_exclusive_program=True)
 def django_channels(site: Site) -> None:
     django(site)
     site.run("cat >>shop/asgi.py", stdin=CHANNELS_ROUTER)
