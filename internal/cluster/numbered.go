@@ -37,28 +37,32 @@ func (c *Core) assignNumbered(app *application) {
 // assignGroup assigns the processes of one program. indexes is that program's entry in indexesByProgram.
 func (c *Core) assignGroup(procs []*proc, indexes []int) {
 	slices.SortStableFunc(procs, func(a, b *proc) int { return cmp.Compare(a.info().Index, b.info().Index) })
-	round := rotation{turns: map[*node]int{}, isTaken: map[*node]bool{}}
+	// A lower index without a process still uses up a turn, because an update may be about to add that process.
+	missingBefore := func(p *proc) int {
+		known, _ := slices.BinarySearch(indexes, p.info().Index)
+		return max(p.info().Index-known, 0)
+	}
+	round := rotation{total: len(procs) + missingBefore(procs[len(procs)-1]), turns: map[*node]int{}, later: map[*node]int{}}
 	for _, p := range procs {
-		if p.assigned != nil {
-			round.isTaken[p.assigned] = true
-		}
+		round.later[p.assigned]++
 	}
 	skipped := 0
 	for _, p := range procs {
-		// The processes that are missing before p have their turns too, because they may be about to arrive.
-		known, _ := slices.BinarySearch(indexes, p.info().Index)
-		if missing := p.info().Index - known; missing > skipped {
-			round.skip(missing-skipped, c.allowedNodes(p.rules.Identifiers), p.rules.Identifiers)
+		rule := p.rules.Identifiers
+		if missing := missingBefore(p); missing > skipped {
+			round.skip(missing-skipped, c.allowedNodes(rule), rule)
 			skipped = missing
 		}
+		round.later[p.assigned]--
 		if p.assigned == nil {
-			if p.assigned = round.next(c.allowedNodes(p.rules.Identifiers), p.rules.Identifiers); p.assigned == nil {
+			p.assigned = round.next(c.allowedNodes(rule), rule)
+			if p.assigned == nil {
 				continue
 			}
 			c.touchProcess(p)
 			c.log(Info, "process %s is assigned to %s", p.ns, p.assigned)
 		}
-		round.take(p.assigned)
+		round.turns[p.assigned]++
 	}
 }
 
@@ -77,37 +81,43 @@ func (a *application) indexesByProgram() map[string][]int {
 
 // A rotation hands out nodes to the processes of one program, in the order of their indexes.
 type rotation struct {
-	turns   map[*node]int  // turns counts the processes so far on each node.
-	isTaken map[*node]bool // isTaken also covers later processes that already have a node.
+	total int           // total is the number of processes, present or missing.
+	turns map[*node]int // turns counts the processes, present or missing, that each node has received so far.
+	later map[*node]int // later counts the processes with higher indexes that each node already has.
 }
 
-// next returns the allowed node whose turn it is, or nil if there is none.
-func (r rotation) next(allowed []*node, rule rules.Identifiers) *node {
-	if rule.At {
-		allowed = matching(allowed, func(n *node) bool { return !r.isTaken[n] })
+// next returns the allowed node that has had the fewest turns and does not have its share yet, or nil if there is none.
+func (r rotation) next(allowed []*node, rule rules.Identifiers) (best *node) {
+	for i, n := range allowed {
+		share := 1
+		if !rule.At {
+			// If the processes do not divide evenly, the first nodes get one more.
+			share = (r.total + len(allowed) - 1 - i) / len(allowed)
+		}
+		if r.turns[n]+r.later[n] < share && (best == nil || r.turns[n] < r.turns[best]) {
+			best = n
+		}
 	}
-	if len(allowed) == 0 {
-		return nil
-	}
-	return slices.MinFunc(allowed, func(a, b *node) int { return cmp.Compare(r.turns[a], r.turns[b]) })
+	return best
 }
 
-// take records that a process has got the node.
-func (r rotation) take(n *node) {
-	r.turns[n]++
-	r.isTaken[n] = true
-}
-
-// skip passes the turns of count absent processes.
+// skip uses up the turns of count missing processes.
 func (r rotation) skip(count int, allowed []*node, rule rules.Identifiers) {
-	if rule.Hash && len(allowed) > 0 {
-		count %= len(allowed) // A whole round does not change whose turn it is.
-	}
-	for range count {
+	for count > 0 {
 		n := r.next(allowed, rule)
 		if n == nil {
 			return
 		}
-		r.take(n)
+		isLevel := !slices.ContainsFunc(allowed, func(other *node) bool { return r.turns[other] != r.turns[n] })
+		if rule.At || !isLevel || count < len(allowed) {
+			r.turns[n]++
+			count--
+			continue
+		}
+		// Whole rounds take one step, so that the cost does not grow with the index.
+		for _, other := range allowed {
+			r.turns[other] += count / len(allowed)
+		}
+		count %= len(allowed)
 	}
 }

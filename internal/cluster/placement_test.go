@@ -346,6 +346,45 @@ func TestAssignmentIgnoresOrderOfArrival(t *testing.T) {
 	}
 }
 
+// When the nodes have changed, new assignments fill the nodes that have the fewest processes.
+func TestAssignmentFillsEmptiestNodes(t *testing.T) {
+	const text = `<application name="work"><programs><program pattern="p_"><identifiers>#</identifiers></program></programs></application>`
+	for name, tt := range map[string]struct {
+		before string // before has the node of each known process, or "-" if that node was removed.
+		added  []int
+		want   string
+	}{
+		"the first node is replaced":  {before: "- n1 n2", want: "n3 n1 n2"},
+		"the second node is replaced": {before: "n1 - n2 n1", want: "n1 n3 n2 n1"},
+		"a node joins":                {before: "n1 n2 n1 n2", added: []int{4, 5, 6, 7}, want: "n1 n2 n1 n2 n3 n3 n1 n2"},
+		"the last process is first":   {before: "n1 n2 n1 n2", added: []int{7, 6, 4, 5}, want: "n1 n2 n1 n2 n3 n3 n1 n2"},
+	} {
+		l := operation(t, text, nil)
+		add := func(i int) *proc {
+			l.info("n1", stopped(fmt.Sprintf("work:p_%d", i)))
+			return l.proc(fmt.Sprintf("work:p_%d", i))
+		}
+		for i, nick := range strings.Fields(tt.before) {
+			p := add(i)
+			if at := slices.IndexFunc(l.c.nodes, func(n *node) bool { return n.id.Nick == nick }); at >= 0 {
+				p.assigned = l.c.nodes[at]
+			}
+		}
+		l.c.assignNumbered(l.c.byApp["work"])
+		for _, i := range tt.added {
+			add(i)
+			l.c.assignNumbered(l.c.byApp["work"])
+		}
+		var got []string
+		for i := range len(strings.Fields(tt.want)) {
+			got = append(got, l.proc(fmt.Sprintf("work:p_%d", i)).assigned.id.Nick)
+		}
+		if strings.Join(got, " ") != tt.want {
+			t.Errorf("%s: got %v, want %s", name, got, tt.want)
+		}
+	}
+}
+
 // TestPickAny checks that pickAny returns the first matching stopped process that some node can run.
 func TestPickAny(t *testing.T) {
 	l := operation(t, loadRules, nil, "x:x60", "x:x61", "x:some")
