@@ -42,7 +42,8 @@ func (o *operations) doctorMethod() rpc.Method {
 }
 
 // listProblems implements ops.doctor. It returns the problems of the cluster, and the selected nodes' own problems.
-// A node that does not answer is a problem itself. The method fails if no node answers.
+// A node that does not answer is reported as a problem, and one that returns a fault is skipped. The method fails if
+// the call fails on every node.
 func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err error) {
 	self := o.history.Node()
 	targets := []topology.Target{{Name: self}}
@@ -100,7 +101,8 @@ func describeUnanswered(targets []topology.Target, errs []error, known []ops.Pro
 	for i, t := range targets {
 		_, isFault := errors.AsType[*rpc.Fault](errs[i])
 		saysUnreachable := func(p ops.Problem) bool {
-			return p.Name == t.Name && (p.Check == string(doctor.Lost) || p.Check == string(doctor.Ports))
+			isLost := p.Check == string(doctor.Lost) && p.Severity == string(doctor.Error) // A flapping node has a warning.
+			return p.Name == t.Name && (isLost || p.Check == string(doctor.Ports))
 		}
 		if errs[i] != nil && !isFault && t.Problem == "" && !slices.ContainsFunc(known, saysUnreachable) {
 			found = append(found, listing.Problem(doctor.Unanswered(t.Name, errs[i])))

@@ -279,6 +279,11 @@ func TestDoctorNamesNodeThatDoesNotAnswer(t *testing.T) {
 			listed:  []doctor.Problem{{Severity: doctor.Error, Check: doctor.Fatal, Name: "cat", Node: "n1"}},
 			want:    "fatal cat, lost n2",
 		},
+		"the node is flapping": {
+			failure: refused,
+			listed:  []doctor.Problem{{Severity: doctor.Warning, Check: doctor.Lost, Name: "n2", Instance: doctor.FlappingInstance}},
+			want:    "lost n2, lost n2",
+		},
 		"the node is known to be unreachable": {
 			failure: refused,
 			listed:  []doctor.Problem{{Severity: doctor.Error, Check: doctor.Ports, Name: "n2", Node: "n1"}},

@@ -386,9 +386,9 @@ var checkTable = []struct {
 	{Title: "The cluster", Rows: []Traits{
 		{
 			Check: Lost,
-			Meaning: "A member no longer responds, or has not returned from a reboot. A warning means that most " +
-				"other nodes have lost a node three times within 10 minutes. If only two nodes run and lose each " +
-				"other, the warning names their link.",
+			Meaning: "A member no longer responds, or has not returned from a reboot. A warning means that a node " +
+				"has not answered `doctor`, or that most other nodes have lost it three times within 10 minutes. If " +
+				"only two nodes run and lose each other, the warning names their link.",
 			Remedy: "Start the node, or run `remove-node` if it is gone for good.",
 
 			rank:          rankAbsentNode,
