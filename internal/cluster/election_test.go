@@ -111,8 +111,9 @@ func TestTerms(t *testing.T) {
 	}
 }
 
-// Beside a node with release 0.5, a busy Master delays the admission of another Master. Until then, the two must not
-// raise their terms against each other. The simulations cannot show this, because all their nodes have this release.
+// If a node runs release 0.5 or older, a busy Master delays the admission of another Master. Until then, the two must
+// not raise their terms against each other. The simulations cannot show this, because all their nodes run the current
+// release.
 func TestMasterOutbidsOnlyItsFollowers(t *testing.T) {
 	const text = `<application name="shop"><programs><program name="web"/></programs></application>`
 	l := operation(t, text, nil, "shop:web")

@@ -33,6 +33,7 @@ type Members struct {
 	// Unmanaged are the processes that each node starts itself. Their states count only if the other fields are empty.
 	Unmanaged []*cluster.ProcessView
 	// HasMajorFailure is true if the rules count the application as not working, as when a required program is down.
+	// It turns degraded into down, and counts only if Managed is not empty.
 	HasMajorFailure bool
 }
 

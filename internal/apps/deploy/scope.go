@@ -102,8 +102,8 @@ func setScope(o *rollout.Request, preflights map[string]preflightResult, v *clus
 	o.HasScope = true
 }
 
-// listNewSteps returns the required steps that a set adds to an existing application with a start_sequence. The request
-// must name them, because the cluster may remember a success from before an earlier set removed the step.
+// listNewSteps returns the required steps that a set adds to applications that already exist and have a start_sequence.
+// A step may have succeeded before an earlier set removed it, and then runs again only if Request.Autostart names it.
 func listNewSteps(v *cluster.View, changes []sequenceChange) (names []string) {
 	if v == nil {
 		return nil

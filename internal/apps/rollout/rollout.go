@@ -216,8 +216,8 @@ type Request struct {
 	// Tolerated names the managed processes whose failure causes no rollback, because they or their whole
 	// application were not running before the roll-out. The format is the same as in Scope.
 	Tolerated []string `json:"tolerated,omitempty"`
-	// Autostart names the managed processes that the version adds, if they have autostart=true or are required steps.
-	// The Master starts each once.
+	// Autostart names the managed processes that the Master starts once: those with autostart=true that the version
+	// adds, and the required steps that it adds to an existing application with a start_sequence.
 	Autostart []string `json:"autostart,omitempty"`
 	// HasScope is false if an older daemon planned or led the roll-out. Such a daemon drops Scope, Tolerated
 	// and Autostart, so the Master does not know which managed processes to start.
