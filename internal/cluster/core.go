@@ -32,7 +32,7 @@ type Config struct {
 	// Instances lists the nodes of supvisors_list in their configured order, including the local node.
 	Instances []Identity
 	// Members is the stored list of members of a cluster formed by "cluster init", including the local node and without
-	// removed or revoked nodes. It is nil in other clusters.
+	// removed or revoked nodes, in the order in which they have joined. It is nil in other clusters.
 	Members []Identity
 	// Core is the core_identifiers option as written. Its entries are identifiers, nicks or stereotypes.
 	Core []string

@@ -11,6 +11,20 @@ import (
 // their indexes: # distributes them round-robin, and @ puts at most one on each node. As in Supvisors, an assignment is
 // final. It must therefore not depend on the order in which an update adds and removes the processes.
 
+// numberedNodes returns the nodes that a rule with @ or # hands out, in their order. Each node assigns by itself, so
+// that order must be the same on all of them. It is the order of the rule, or else of supvisors_list, or else the order
+// in which the members have joined. The node table alone would not do, because without a list it begins with the local
+// node.
+func (c *Core) numberedNodes(rule rules.Identifiers) []*node {
+	hasNodeList := len(c.cfg.Instances) > 1
+	if hasNodeList || !c.cfg.hasStoredMembers() {
+		return c.allowedNodes(rule)
+	}
+	members := mapSlice(c.cfg.Members, func(id Identity) *node { return c.byID[id.Identifier] })
+	byAge := nodeTable{nodes: distinct(append(without(members, nil), c.nodes...)), byID: c.byID}
+	return byAge.allowedNodes(rule)
+}
+
 // assignNumbered assigns a node to each numbered process of the application that has none.
 func (c *Core) assignNumbered(app *application) {
 	groups := map[string][]*proc{}
@@ -50,12 +64,12 @@ func (c *Core) assignGroup(procs []*proc, indexes []int) {
 	for _, p := range procs {
 		rule := p.rules.Identifiers
 		if missing := missingBefore(p); missing > skipped {
-			round.skip(missing-skipped, c.allowedNodes(rule), rule)
+			round.skip(missing-skipped, c.numberedNodes(rule), rule)
 			skipped = missing
 		}
 		round.later[p.assigned]--
 		if p.assigned == nil {
-			p.assigned = round.next(c.allowedNodes(rule), rule)
+			p.assigned = round.next(c.numberedNodes(rule), rule)
 			if p.assigned == nil {
 				continue
 			}

@@ -208,11 +208,13 @@ func (c *Core) requestedStarts() map[*node]int {
 // applicationNodes returns the nodes that the rules allow for an application that stays on one node or host.
 // With # in the rule, the application x_N gets the Nth node, wrapping around at the end of the list.
 func (c *Core) applicationNodes(app *application) []*node {
-	nodes := c.allowedNodes(app.rules.Identifiers)
-	if n := app.rules.Number; app.rules.Identifiers.Hash && n > 0 && len(nodes) > 0 {
-		return []*node{nodes[(n-1)%len(nodes)]}
+	rule := app.rules.Identifiers
+	if n := app.rules.Number; rule.Hash && n > 0 {
+		if nodes := c.numberedNodes(rule); len(nodes) > 0 {
+			return []*node{nodes[(n-1)%len(nodes)]}
+		}
 	}
-	return nodes
+	return c.allowedNodes(rule)
 }
 
 // possibleNodes returns the nodes that the identifiers rule allows for a process.

@@ -385,6 +385,34 @@ func TestAssignmentFillsEmptiestNodes(t *testing.T) {
 	}
 }
 
+// The local node n1 is the first in its own node table, but it has joined the cluster last.
+func TestAssignmentFollowsOrderOfJoining(t *testing.T) {
+	const text = `<application name="work"><programs><program pattern="p_"><identifiers>#</identifiers></program></programs></application>
+		<application pattern="console_"><distribution>SINGLE_INSTANCE</distribution><identifiers>#</identifiers></application>`
+	for name, tt := range map[string]struct {
+		listed int // listed is the number of nodes in Config.Instances.
+		want   string
+	}{
+		"without supvisors_list": {listed: 1, want: "n3 n2 n1"},
+		"with supvisors_list":    {listed: 3, want: "n1 n2 n3"},
+	} {
+		l := newLab(t, text, func(cfg *Config) {
+			cfg.Instances = cfg.Instances[:tt.listed]
+			cfg.Members = membersNamed("n3", "n2", "n1")
+			cfg.Discovery = true
+		}, "work:p_0", "work:p_1", "work:p_2", "console_1:sh", "console_2:sh", "console_3:sh")
+		l.c.assignNumbered(l.c.byApp["work"])
+		var processes, applications []string
+		for i := range 3 {
+			processes = append(processes, l.proc(fmt.Sprintf("work:p_%d", i)).assigned.id.Nick)
+			applications = append(applications, l.c.applicationNodes(l.c.byApp[fmt.Sprintf("console_%d", i+1)])[0].id.Nick)
+		}
+		if strings.Join(processes, " ") != tt.want || strings.Join(applications, " ") != tt.want {
+			t.Errorf("%s: the processes get %v and the applications %v, want %s", name, processes, applications, tt.want)
+		}
+	}
+}
+
 // TestPickAny checks that pickAny returns the first matching stopped process that some node can run.
 func TestPickAny(t *testing.T) {
 	l := operation(t, loadRules, nil, "x:x60", "x:x61", "x:some")

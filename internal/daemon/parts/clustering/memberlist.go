@@ -17,6 +17,7 @@ func (r *resources) expectedNodes() []cluster.Identity {
 		return nil
 	}
 	self := certs.Member{Nick: r.Cluster.Nick(), Identifier: r.Cluster.Options.Self}
+	self.Joined = r.Identity.Shared().Nodes[r.Identity.Node.Key()].Joined
 	return identitiesOf(append(r.Identity.Remaining(), self))
 }
 
