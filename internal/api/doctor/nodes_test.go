@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"net"
+	"net/url"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,5 +27,12 @@ func TestAdviceForChangedAddress(t *testing.T) {
 		if strings.Contains(hint, "let the name "+c.host+" resolve") != c.want {
 			t.Errorf("%s, %v: the hint is %q", c.host, c.err, hint)
 		}
+	}
+}
+
+func TestUnansweredOmitsInternalURL(t *testing.T) {
+	got := Unanswered("two", &url.Error{Op: "Post", URL: "https://h2/cluster/call", Err: syscall.ECONNREFUSED}).Problem
+	if !strings.HasSuffix(got, "(connection refused)") {
+		t.Errorf("the problem is %q, want only the cause in parentheses", got)
 	}
 }
