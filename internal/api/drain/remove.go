@@ -58,7 +58,8 @@ func (d *drainer) removeNode(ctx context.Context, t topology.Target) ops.NodeCha
 	change := d.awaitDrain(ctx, t, begun)
 	change.Warnings = append(change.Warnings, begun.warnings...)
 	if change.Error == "" && change.State != nodeDrained {
-		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere"
+		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere; " +
+			"it stays drained until you run supervisorctl undrain " + n.Nick
 	}
 	if change.Error != "" {
 		return change

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A cluster that "cluster init" has formed has no supvisors_list. A bare @ should give each process the same node,
-# whichever node receives the command.
+# whichever node receives the command. Such a process cannot move, so its node cannot be removed.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../client.bash"
 port=29700
@@ -26,4 +26,5 @@ for n in 1 2 3; do
 	ends_with 0 'restarted' on $n restart_application CONFIG work
 	[ "$(places $n)" = "work_0 n1 work_1 n3 work_2 n2" ] || wrong "after a restart through n$n: $(on $n apps work)"
 done
+ends_with 1 'stays drained until you run supervisorctl undrain n3' on 1 remove-node n3
 right "every node assigns the processes in the order in which the nodes have joined"
