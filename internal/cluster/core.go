@@ -31,8 +31,8 @@ type Config struct {
 	Clock *hlc.Clock
 	// Instances lists the nodes of supvisors_list in their configured order, including the local node.
 	Instances []Identity
-	// Members is the stored list of members of a cluster formed by "cluster init", including the local node and without
-	// removed or revoked nodes, in the order in which they have joined. It is nil in other clusters.
+	// Members lists the stored members of a cluster formed by "cluster init", oldest first. It includes the local node,
+	// and omits removed and revoked nodes. It is nil in other clusters.
 	Members []Identity
 	// Core is the core_identifiers option as written. Its entries are identifiers, nicks or stereotypes.
 	Core []string

@@ -11,10 +11,9 @@ import (
 // their indexes: # distributes them round-robin, and @ puts at most one on each node. As in Supvisors, an assignment is
 // final. It must therefore not depend on the order in which an update adds and removes the processes.
 
-// numberedNodes returns the nodes that a rule with @ or # hands out, in their order. Each node assigns by itself, so
-// that order must be the same on all of them. It is the order of the rule, or else of supvisors_list, or else the order
-// in which the members have joined. The node table alone would not do, because without a list it begins with the local
-// node.
+// numberedNodes returns the nodes for a rule with @ or #, in the order of assignment. Every node computes the
+// assignment separately, so all must use the same order: that of the rule, else that of supvisors_list, else that of
+// joining. The order of the node table is unsuitable without supvisors_list, because each node then puts itself first.
 func (c *Core) numberedNodes(rule rules.Identifiers) []*node {
 	hasNodeList := len(c.cfg.Instances) > 1
 	if hasNodeList || !c.cfg.hasStoredMembers() {

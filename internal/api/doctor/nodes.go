@@ -184,7 +184,7 @@ func describeImpactOfAbsence(v *cluster.View, i *cluster.InstanceView) string {
 // Unanswered returns the warning for a node that did not respond to ops.doctor, but still counts as reachable.
 func Unanswered(nick string, err error) Problem {
 	if request, ok := errors.AsType[*url.Error](err); ok {
-		err = request.Err // The URL is internal to the cluster.
+		err = request.Err // Omit the internal URL, which does not help the user.
 	}
 	return Problem{
 		Severity: Warning,

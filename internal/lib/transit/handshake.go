@@ -16,8 +16,8 @@ var ErrHandshakeStalled = errors.New("it accepts TCP connections, but does not r
 
 // StalledHandshakeAdvice is the advice for [ErrHandshakeStalled]. The kernel also accepts connections for a daemon
 // that hangs, which looks the same from outside.
-const StalledHandshakeAdvice = "check whether the daemon there hangs or is overloaded; otherwise check the MTU of " +
-	"the path between the two hosts, which may drop large packets, as a faulty VPN does"
+const StalledHandshakeAdvice = "check whether the daemon there hangs or is overloaded; if not, check the MTU " +
+	"between the two hosts, because a faulty VPN can drop large packets"
 
 // Do is like [http.Client.Do], but returns [ErrHandshakeStalled] if the TLS handshake times out.
 func Do(client *http.Client, r *http.Request) (*http.Response, error) {
