@@ -51,15 +51,18 @@ func (s *Supervisor) HasAppProcesses(app string) bool {
 	return s.supervisesApp(app) || len(s.findAppProcesses(app)) > 0
 }
 
-// ListAppPIDs returns the processes of an app on this node, with their descendants. A PID may appear twice.
-func (s *Supervisor) ListAppPIDs(app string) (pids []int) {
+// ListProgramPIDs returns the processes of an app's programs on this node, with their descendants. It omits one-off
+// commands. A PID may appear twice.
+func (s *Supervisor) ListProgramPIDs(app string) (pids []int) {
 	for _, m := range s.procsOfApp(app) {
 		if pid := m.Info().PID; pid != 0 {
 			pids = append(pids, pid)
 		}
 	}
-	for _, p := range s.findAppProcesses(app) {
-		pids = append(pids, p.PID)
+	if system, isReal := s.deps.Spawner.(*child.System); isReal {
+		for _, p := range system.App(app).FindPrograms() {
+			pids = append(pids, p.PID)
+		}
 	}
 	return pids
 }

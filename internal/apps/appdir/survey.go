@@ -45,7 +45,8 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 	var tallies []*tally
 	bySite := map[*site]*tally{}
 	err := w.run(func(f file) error {
-		if slices.ContainsFunc(s.From.Commands, func(o *Observation) bool { return o.mayHaveProduced(w, f) }) {
+		mayHaveProduced := func(o *Observation) bool { return o.mayHaveProduced(w, f) }
+		if s.From.ListCommands != nil && slices.ContainsFunc(s.From.ListCommands(), mayHaveProduced) {
 			f.kind = survey.Prepared
 		}
 		if bySite[f.site] == nil && len(tallies) < maxPerFinding {

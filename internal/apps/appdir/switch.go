@@ -22,9 +22,10 @@ type Usage struct {
 	// App is the version in use, or nil. StateParent is the folder that holds its state directories.
 	App         *config.App
 	StateParent string
-	// Commands has the observations of the commands that run at this moment.
-	Commands []*Observation
-	// ListPIDs returns the app's processes. It may be nil.
+	// ListCommands, unless it is nil, returns the observations of the commands that were running when this Usage was
+	// made or have started since.
+	ListCommands func() []*Observation
+	// ListPIDs returns the processes of the app's programs, without those of one-off commands. It may be nil.
 	ListPIDs func() []int
 }
 

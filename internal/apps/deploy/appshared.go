@@ -17,8 +17,8 @@ func (a *apps) findUsage(dir appdir.Dir) appdir.Usage {
 	usage := appdir.Usage{Shared: used.Shared, StateParent: sandbox.StateParent(a.local.State.Path(""))}
 	if isHere {
 		usage.App = &used
-		usage.Commands = a.observations.list(dir.Name)
-		usage.ListPIDs = func() []int { return a.local.Supervisor.ListAppPIDs(dir.Name) }
+		usage.ListCommands = a.observations.watch(dir.Name)
+		usage.ListPIDs = func() []int { return a.local.Supervisor.ListProgramPIDs(dir.Name) }
 	}
 	hasVersion := a.rollouts.snapshot().Inventories[a.subject(dir.Name)].Committed.Number > 0
 	if folder := dir.CurrentFolder(); hasVersion && path.Dir(folder) == appdir.VersionsFolder {

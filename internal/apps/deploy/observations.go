@@ -15,6 +15,16 @@ import (
 type observations struct {
 	mu    sync.Mutex
 	byApp map[string]*appObservations
+	// next is the empty link that the next call of add fills in. It is nil until watch is first called.
+	next *addition
+}
+
+// An addition records one call of add in a linked list. The observations hold only its tail, so a link is garbage
+// collected once no result of watch has to read it.
+type addition struct {
+	app         string
+	observation *appdir.Observation
+	next        *addition // next is nil in the empty link at the end.
 }
 
 type appObservations struct {
@@ -23,14 +33,27 @@ type appObservations struct {
 	finishing sync.Mutex
 }
 
-// list returns the observations of an app that have not finished.
-func (o *observations) list(app string) []*appdir.Observation {
+// watch returns a function that lists the observations of an app: those that were unfinished when watch was called, and
+// all that were added since. A survey needs both, because a command may begin and even end while the survey runs.
+func (o *observations) watch(app string) (list func() []*appdir.Observation) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	var seen []*appdir.Observation
 	if of := o.byApp[app]; of != nil {
-		return slices.Clone(of.running)
+		seen = slices.Clone(of.running)
 	}
-	return nil
+	o.next = cmp.Or(o.next, &addition{})
+	unread := o.next
+	return func() []*appdir.Observation {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		for ; unread.next != nil; unread = unread.next {
+			if unread.app == app {
+				seen = append(seen, unread.observation)
+			}
+		}
+		return seen
+	}
 }
 
 // add registers an observation. The returned function calls finish, and then removes the observation.
@@ -43,6 +66,10 @@ func (o *observations) add(app string, added *appdir.Observation, finish func())
 	of := cmp.Or(o.byApp[app], &appObservations{})
 	of.running = append(of.running, added)
 	o.byApp[app] = of
+	if link := o.next; link != nil {
+		o.next = &addition{}
+		*link = addition{app: app, observation: added, next: o.next}
+	}
 	return func() {
 		of.finishing.Lock()
 		finish()

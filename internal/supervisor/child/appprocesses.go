@@ -39,10 +39,17 @@ type AppProcesses struct {
 
 // An appTree is a child with its descendants.
 type appTree struct {
-	kin        leftover.Lineage
-	cgroup     string
+	appRole
+	kin       leftover.Lineage
+	cgroup    string
+	hasExited *atomic.Bool
+}
+
+// An appRole says whether a child is an event listener or a one-off command. Programs and their hooks and checks have
+// the zero value.
+type appRole struct {
 	isListener bool
-	hasExited  *atomic.Bool
+	isOneOff   bool
 }
 
 // App returns the processes of an app.
@@ -98,7 +105,7 @@ func (p *AppProcesses) spawn(ctx context.Context, cmd Command, sink Sink) (Child
 	}
 	c, err := p.system.spawn(ctx, cmd, sink)
 	if err == nil {
-		p.add(c.(*osChild), cmd.Record != nil && cmd.Record.Listener)
+		p.add(c.(*osChild), appRole{isListener: cmd.Record != nil && cmd.Record.Listener, isOneOff: cmd.isOneOff})
 	}
 	return c, err
 }
@@ -108,7 +115,7 @@ func (a *Actor) adopt(saved SavedChild, sink Sink) (Child, error) {
 	adopted, err := a.cfg.Spawner.Adopt(saved, sink)
 	c, isReal := adopted.(*osChild)
 	if app := a.appProcesses(); app != nil && isReal {
-		tree := app.add(c, a.cfg.Spec.Listener)
+		tree := app.add(c, appRole{isListener: a.cfg.Spec.Listener})
 		if c.foreign != nil || c.pid == 0 {
 			tree.resumeLeftover(c.system)
 		}
@@ -125,14 +132,14 @@ func (a *Actor) appProcesses() *AppProcesses {
 	return nil
 }
 
-func (p *AppProcesses) add(c *osChild, isListener bool) appTree {
+func (p *AppProcesses) add(c *osChild, role appRole) appTree {
 	c.app = p
 	c.recordOutputPipes()
 	tree := appTree{
-		kin:        leftover.Lineage{Leader: c.pid, Parent: c.parent, Marker: c.marker, Pipes: c.outputPipes},
-		cgroup:     c.cgroup,
-		isListener: isListener,
-		hasExited:  &c.hasExited,
+		kin:       leftover.Lineage{Leader: c.pid, Parent: c.parent, Marker: c.marker, Pipes: c.outputPipes},
+		cgroup:    c.cgroup,
+		appRole:   role,
+		hasExited: &c.hasExited,
 	}
 	if leader, _, lives := leftover.Lookup(c.pid); lives {
 		tree.kin.Seen = []leftover.Process{leader}
@@ -173,6 +180,12 @@ func (p *AppProcesses) HasChildren() bool {
 func (p *AppProcesses) Find() []leftover.Process {
 	trees, _ := p.list()
 	return p.find(slices.DeleteFunc(trees, func(t appTree) bool { return t.isListener }))
+}
+
+// FindPrograms is like Find, but omits one-off commands such as prepare and run.
+func (p *AppProcesses) FindPrograms() []leftover.Process {
+	trees, _ := p.list()
+	return p.find(slices.DeleteFunc(trees, func(t appTree) bool { return t.isListener || t.isOneOff }))
 }
 
 func (p *AppProcesses) find(trees []appTree) []leftover.Process {

@@ -88,6 +88,7 @@ func (s *Shared) buildAttached(ctx context.Context, c AttachedCommand, folders *
 		Resources:  spec.Resources,
 		Owner:      spec.Namespec().String(),
 		Await:      true,
+		isOneOff:   true,
 		admit:      s.admission(spec),
 		attachment: &attachment{HasTerminal: c.HasTerminal, files: c.Files},
 		Record: &leftover.Child{

@@ -126,6 +126,7 @@ func (o Once) completeCommand(cmd *Command) error {
 	}
 	cmd.Box = box.WithReadable(o.app.Folder)
 	cmd.app = o.app.Name
+	cmd.isOneOff = true
 	cmd.ownsPipes = o.app.Name != ""
 	needsHome := o.app.Name != "" && !slices.ContainsFunc(o.Env, isHomeVariable)
 	o.Env = slices.Concat(folders, o.Env)

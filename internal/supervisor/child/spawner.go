@@ -55,6 +55,8 @@ type Command struct {
 	Await bool
 	// app names the app of the command, or is "".
 	app string
+	// isOneOff is true for a command that belongs to no supervised process, such as prepare or run.
+	isOneOff bool
 	// admit, unless it is nil, returns why the command of an app must not start.
 	admit func() error
 	// freePort, unless it is 0, makes Spawn fail if another process listens on that port.

@@ -22,7 +22,17 @@ silently() {
 	! grep -E 'written|disposable' <<<"$said" || wrong "'${*:1:3}' names a file that is no data"
 }
 launch v1
-must 0 sv 1 run shop -- sh -c "./bin/sql ~/history.sqlite $row" </dev/null
+# The shell keeps its history open until doctor has looked at the files.
+shell='import os, sqlite3, sys
+history = sqlite3.connect(os.path.expanduser("~/history.sqlite"))
+history.execute("create table t (x)")
+print("open", flush=True)
+sys.stdin.read()'
+session() {
+	soon grep -qs open "$d/shell" && sv 1 doctor >"$d/doctor" 2>&1
+}
+session | sv 1 run shop -- python3 -c "$shell" >"$d/shell" || wrong "run fails: $(cat "$d/shell")"
+! grep written "$d/doctor" || wrong "doctor names the open history of a shell"
 silently ship 1 v1
 now "doctor names a file that is no data" not doctor_names 1 written
 first=$(place)
