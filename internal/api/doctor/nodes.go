@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -183,9 +184,7 @@ func describeImpactOfAbsence(v *cluster.View, i *cluster.InstanceView) string {
 
 // Unanswered returns the warning for a node that did not respond to ops.doctor, but still counts as reachable.
 func Unanswered(nick string, err error) Problem {
-	if request, ok := errors.AsType[*url.Error](err); ok {
-		err = request.Err // Omit the internal URL, which does not help the user.
-	}
+	err = secret.StripURL(err) // The internal URL does not help the user.
 	return Problem{
 		Severity: Warning,
 		Check:    Lost,
