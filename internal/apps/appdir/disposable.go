@@ -22,8 +22,11 @@ var (
 	}
 	// builtInMixed covers no database, because some apps keep theirs among packages, build results or logs.
 	builtInMixed = []string{packagesFolder, ".next/", "storage/framework/", "log/", "logs/"}
-	// builtInHome names what package managers and browsers keep in a home folder.
+	// builtInHome names what shells, package managers and browsers keep in a home folder.
 	builtInHome = []string{
+		"/.bash_history", "/.ash_history", "/.zsh_history", "/.python_history", "/.node_repl_history", "/.irb_history",
+		"/.psql_history", "/.mysql_history", "/.sqlite_history", "/.rediscli_history", "/.config/psysh/psysh_history",
+		"/.ipython/*/history.sqlite", "/.lesshst", "/.viminfo", "/.wget-hsts",
 		"/.npm/", "/.pnpm-store/", "/.local/share/pnpm/", "/.local/state/pnpm/", "/.config/configstore/update-notifier-*",
 		"/.pki/nssdb/", "/.local/share/pki/nssdb/", "cert9.db", "key4.db", "pkcs11.txt", "Crash Reports/",
 		"/.config/*-headless/scoped_dir*/", // Headless Chromium has a temporary profile while it runs.

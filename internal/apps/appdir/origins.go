@@ -5,12 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"hash/maphash"
 	"io"
-	"maps"
 	"os"
 	"path"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -25,7 +22,10 @@ import (
 
 // The folder of a version is new when prepare runs, so one baseline describes it. In the other places, the running app
 // writes too. A survey before each command therefore notes the files that are written already. Afterwards, all other
-// files count as prepared until they change.
+// files count as the command's output until they change.
+//
+// Every node runs prepare, so its output can be left behind. That is not true of a one-off command, which may also stay
+// open for days while the app creates files. What appears during such a command is therefore recorded separately.
 
 const (
 	// ownPrefix begins the names of the daemon's own files among those of an app.
@@ -40,6 +40,10 @@ const (
 // A preparedRecord has the prepared files of each place outside the versions, by their absolute paths. It lacks a place
 // for which only an older daemon has run commands.
 type preparedRecord map[survey.Place]*fileStates
+
+// duringRun is the key in a preparedRecord for the files in HOME that have appeared or changed during a one-off command.
+// Releases up to 0.5 record them as prepared.
+const duringRun survey.Place = "run"
 
 // readPrepared treats a damaged record like a missing one.
 func (d Dir) readPrepared() preparedRecord {
@@ -115,6 +119,21 @@ func (o *origins) newClassifier(at *site) (classifier, error) {
 	return c.withDisposable(option)
 }
 
+// isFromRun reports whether a written file is as a one-off command has left it, and no program has it open as a
+// database.
+func (o *origins) isFromRun(f file) bool {
+	if f.site.place != survey.InHome || !f.kind.IsWritten() || o.record()[duringRun] == nil {
+		return false
+	}
+	recorded := o.record()[duringRun]
+	if f.kind != survey.WrittenSQLite {
+		return recorded.has(f.site.locate(f.entry))
+	}
+	return isUnchangedDatabase(f.entry, f.companions, func(e entry) bool {
+		return recorded.hasDatabase(f.site.locate(e)) && !o.isOpenForWriting(e)
+	})
+}
+
 func (o *origins) isPrepared(at *site, e entry, isDatabase bool) bool {
 	has := (*fileStates).has
 	if isDatabase {
@@ -139,64 +158,4 @@ func (at *site) locate(e entry) entry {
 	}
 	e.name = path.Join(at.path, e.name)
 	return e
-}
-
-// An Observation spans a command whose output does not count as written.
-type Observation struct {
-	places []survey.Place
-	// written has a hash of the path of each file that was written before the command.
-	written map[uint64]bool
-	seed    maphash.Seed
-}
-
-// Observe surveys some places before a command. s.Dir.App must not be nil.
-func (s Switch) Observe(ctx context.Context, places ...survey.Place) (*Observation, error) {
-	o := &Observation{places: places, written: map[uint64]bool{}, seed: maphash.MakeSeed()}
-	return o, o.newWalker(ctx, s).run(func(f file) error {
-		if f.kind != survey.Prepared {
-			o.written[maphash.String(o.seed, f.location)] = true
-		}
-		return nil
-	})
-}
-
-// newWalker ignores the patterns that make further files disposable, because a later version may drop them.
-func (o *Observation) newWalker(ctx context.Context, s Switch) *walker {
-	app := *s.Dir.App
-	app.Disposable = slices.DeleteFunc(slices.Clone(app.Disposable), func(p string) bool { return !isNegation(p) })
-	s.Dir.App = &app
-	return s.newWalker(ctx, func(p survey.Place) bool { return slices.Contains(o.places, p) })
-}
-
-// mayHaveProduced reports whether nothing shows that the app, and not the command, has written a file.
-func (o *Observation) mayHaveProduced(w *walker, f file) bool {
-	return slices.Contains(o.places, f.site.place) && !o.written[maphash.String(o.seed, f.location)] &&
-		(f.kind != survey.WrittenSQLite || !w.origins.isOpenForWriting(f.entry))
-}
-
-// Finish records what the command has produced. Calls for one app must not overlap, although the commands may.
-func (o *Observation) Finish(ctx context.Context, s Switch) error {
-	w := o.newWalker(ctx, s)
-	before := w.origins.record()
-	record := maps.Clone(before)
-	for _, place := range o.places {
-		record[place] = &fileStates{}
-	}
-	err := w.run(func(f file) error {
-		recorded := cmp.Or(before[f.site.place], &fileStates{})
-		// A command that has ended meanwhile may have recorded a file that was incomplete when this one began.
-		if o.mayHaveProduced(w, f) || f.kind == survey.Prepared && recorded.has(f.site.locate(f.entry)) {
-			for _, e := range append(f.companions, f.entry) {
-				record[f.site.place].add(f.site.locate(e), recorded)
-			}
-		}
-		return nil
-	})
-	for _, place := range o.places {
-		record[place].sort()
-	}
-	if err != nil || reflect.DeepEqual(record, before) {
-		return err
-	}
-	return s.Dir.writeOwnFile(preparedFile, record)
 }

@@ -44,10 +44,16 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 	}
 	var tallies []*tally
 	bySite := map[*site]*tally{}
+	fromRun := newTally(&site{place: survey.InHome}, nil)
 	err := w.run(func(f file) error {
-		mayHaveProduced := func(o *Observation) bool { return o.mayHaveProduced(w, f) }
-		if s.From.ListCommands != nil && slices.ContainsFunc(s.From.ListCommands(), mayHaveProduced) {
-			f.kind = survey.Prepared
+		if s.From.ListCommands != nil {
+			for _, o := range s.From.ListCommands() {
+				f = o.attribute(w, f)
+			}
+		}
+		if f.isFromRun {
+			fromRun.add(f)
+			return nil
 		}
 		if bySite[f.site] == nil && len(tallies) < maxPerFinding {
 			bySite[f.site] = newTally(f.site, s.Dir.Shared)
@@ -64,6 +70,10 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 		Disposable:     app.Disposable,
 		GuardsAllFiles: app.WrittenFiles == config.RefuseWritten,
 		IsNeverSticky:  app.Sticky == config.StickyNever,
+	}
+	for _, f := range fromRun.findings {
+		f.Items = nil // No message advises an option for these files.
+		found.RunFiles = append(found.RunFiles, f)
 	}
 	for _, t := range tallies {
 		findings, sharable := t.finish()

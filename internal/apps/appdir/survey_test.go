@@ -46,7 +46,7 @@ func (l *lab) wantFindings(s Switch, c survey.Command, want ...string) {
 // prepare writes files as a prepare command would.
 func (l *lab) prepare(s Switch, files fileTree) {
 	l.Helper()
-	o, err := s.Observe(l.Context(), survey.InData, survey.InHome, survey.InPath)
+	o, err := s.ObserveBuild(l.Context())
 	l.check(err)
 	for name, text := range files {
 		l.check(l.write(name, text))
@@ -114,6 +114,51 @@ func TestWrittenMeansTheSameInEachPlace(t *testing.T) {
 		l.check(held.Close())
 		l.wantFindings(s, survey.Drain, want...)
 	}
+}
+
+// The app may create a file while a one-off command is open, so such a file gets a warning, but causes no refusal.
+func TestFilesThatAppearDuringRunAreNamed(t *testing.T) {
+	l := newLab(t)
+	l.dir.App.WrittenFiles = config.RefuseWritten
+	s := l.running()
+	l.prepare(s, fileTree{"home-shop/tool": "A"})
+	wantNamed := func(when string, want ...string) {
+		t.Helper()
+		found := l.survey(s, survey.Drain)
+		var got []string
+		for _, f := range found.RunFiles {
+			got = append(got, filepath.Base(f.Path))
+		}
+		if slices.Sort(got); !slices.Equal(got, want) || len(found.Findings) > 0 {
+			t.Errorf("%s: got %q and the findings %v, want only %q", when, got, found.Findings, want)
+		}
+	}
+
+	o, err := s.ObserveRun(l.Context())
+	l.check(err)
+	l.check(errors.Join(l.write("home-shop/app.db", database("A")), l.write("home-shop/mail/1", "A"),
+		l.write("home-shop/.bash_history", "ls")))
+	s.From.ListCommands = func() []*Observation { return []*Observation{o} }
+	wantNamed("during the command", "1", "app.db")
+	s.From.ListCommands = nil
+	l.check(o.Finish(l.Context(), s))
+	wantNamed("after the command", "1", "app.db")
+	l.prepare(s, fileTree{"home-shop/tool": "B", "home-shop/mail/1": "BB"})
+	wantNamed("after a deploy", "1", "app.db")
+
+	for c, isNamed := range map[survey.Command]bool{
+		survey.Drain: true, survey.Relocate: true, survey.DataMove: true, survey.DataSave: true,
+		survey.Deploy: false, survey.Doctor: false, survey.Auto: false, survey.Spare: false,
+	} {
+		found := l.survey(s, c)
+		warnings, refusals := found.Lines(c, survey.Warn), found.Lines(c, survey.Refuse)
+		if strings.Contains(fmt.Sprint(warnings), "app.db") != isNamed || len(refusals) > 0 {
+			t.Errorf("command %d: got the warnings %q and the refusals %q", c, warnings, refusals)
+		}
+	}
+
+	l.check(l.write("home-shop/app.db", database("B")))
+	l.wantFindings(s, survey.Drain, "1 sqlite app.db")
 }
 
 func TestHomeOfOlderDaemonHasOnlyDatabases(t *testing.T) {

@@ -47,6 +47,8 @@ type file struct {
 	location   string
 	kind       survey.Kind
 	companions []entry
+	// isFromRun is true for a written file that may come from a one-off command; see survey.Survey.RunFiles.
+	isFromRun bool
 }
 
 // A walker visits the files of an app in all places. It follows links with the daemon's rights. Behind them, it therefore
@@ -195,6 +197,7 @@ func (w *walker) walk(at *site, e entry, location string, isParentDisposable boo
 	case at.isUploaded != nil && at.isUploaded(e.name):
 		f.kind = survey.ChangedUpload
 	}
+	f.isFromRun = w.origins.isFromRun(f)
 	return w.visit(f)
 }
 

@@ -83,16 +83,21 @@ func (c classifier) classify(e entry, isParentDisposable bool) (survey.Kind, []e
 }
 
 func (c classifier) classifyDatabase(e entry, companions []entry) survey.Kind {
-	hasNewRows := func(e entry) bool {
-		return e.stat.Size > 0 && !strings.HasSuffix(e.base, indexSuffix) && !c.isPreparedDatabase(e)
-	}
 	switch {
 	case c.databases.coversPath(e.name, false):
 		return survey.Disposable
-	case c.isPreparedDatabase(e) && !slices.ContainsFunc(companions, hasNewRows):
+	case isUnchangedDatabase(e, companions, c.isPreparedDatabase):
 		return survey.Prepared
 	}
 	return survey.WrittenSQLite
+}
+
+// isUnchangedDatabase reports whether isUnchanged is true for a database, and for each companion that can hold rows.
+func isUnchangedDatabase(e entry, companions []entry, isUnchanged func(entry) bool) bool {
+	hasNewRows := func(e entry) bool {
+		return e.stat.Size > 0 && !strings.HasSuffix(e.base, indexSuffix) && !isUnchanged(e)
+	}
+	return isUnchanged(e) && !slices.ContainsFunc(companions, hasNewRows)
 }
 
 // isOfPostgres reports whether a file marks the folder of a PostgreSQL cluster, or lies in one of the parts that

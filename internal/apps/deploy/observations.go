@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
 	"github.com/supvisors/supvisors/internal/apps/appdir"
 	"github.com/supvisors/supvisors/internal/config"
 )
@@ -84,9 +83,11 @@ func (o *observations) add(app string, added *appdir.Observation, finish func())
 	}
 }
 
-// observe surveys some places before a command. The returned function records the command's output as prepared. A failure
-// only makes that output count as written, so it stops no command.
-func (a *apps) observe(ctx context.Context, app *config.App, places ...survey.Place) (end func()) {
+// observe calls begin before a command. The returned function records the command's output. A failure only makes that
+// output count as written, so it stops no command.
+func (a *apps) observe(
+	ctx context.Context, app *config.App, begin func(appdir.Switch, context.Context) (*appdir.Observation, error),
+) (end func()) {
 	withSwitch := func(f func(appdir.Switch) error) error {
 		err := a.inPathOf(app, func(dir appdir.Dir) error { return f(a.newSwitch(dir, 0)) })
 		if err != nil {
@@ -96,7 +97,7 @@ func (a *apps) observe(ctx context.Context, app *config.App, places ...survey.Pl
 	}
 	var o *appdir.Observation
 	err := withSwitch(func(s appdir.Switch) (err error) {
-		o, err = s.Observe(ctx, places...)
+		o, err = begin(s, ctx)
 		return err
 	})
 	if err != nil || o == nil {
@@ -108,15 +109,15 @@ func (a *apps) observe(ctx context.Context, app *config.App, places ...survey.Pl
 }
 
 func (a *apps) observeBuild(ctx context.Context, dir appdir.Dir) (end func()) {
-	return a.observe(ctx, dir.App, survey.InData, survey.InHome, survey.InPath, survey.BehindLink)
+	return a.observe(ctx, dir.App, appdir.Switch.ObserveBuild)
 }
 
-// ObserveRun keeps what a one-off command leaves in HOME from counting as written. The caller must call end after the
+// ObserveRun keeps what a one-off command leaves in HOME from causing a refusal. The caller must call end after the
 // command.
 func (p *Part) ObserveRun(ctx context.Context, name string) (end func()) {
 	app, isHere := p.Supervisor.Loaded().App(name)
 	if !isHere {
 		return func() {}
 	}
-	return p.apps.observe(ctx, &app, survey.InHome)
+	return p.apps.observe(ctx, &app, appdir.Switch.ObserveRun)
 }

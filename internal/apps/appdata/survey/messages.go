@@ -29,7 +29,27 @@ func (s Survey) Explain(c Command, a Action) (messages []Message) {
 		messages = append(messages, m)
 		findings = findings[count:]
 	}
+	if len(s.RunFiles) > 0 && table[c][InHome].other == a {
+		messages = append(messages, s.explainRunFiles(c))
+	}
 	return messages
+}
+
+func (s Survey) explainRunFiles(c Command) Message {
+	m := Message{Place: InHome, Remedy: "copy the files that the app needs to its new node"}
+	loss := "which other nodes do not have"
+	switch {
+	case c.SwitchesVersion():
+		loss, m.Remedy = "but this version has another HOME", "copy the files that the app needs to the new HOME"
+	case c == DataSave:
+		loss, m.Remedy = "which the archive lacks", "keep the files that the app needs in a shared path, and delete the others"
+	}
+	node := ""
+	if s.Node != "" {
+		node = " on " + s.Node
+	}
+	m.Problem = fmt.Sprintf("%s, or a command of supervisorctl run, has left %s%s, %s", s.App, Describe(s.RunFiles), node, loss)
+	return m
 }
 
 // Lines is like Explain, but returns each message as one line.

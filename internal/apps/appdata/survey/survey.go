@@ -27,8 +27,7 @@ type Kind string
 
 // These are the values of Kind.
 const (
-	// A Prepared file comes from the upload, from a template or from prepare, so every node produces it again. In
-	// HOME, it may also come from run.
+	// A Prepared file comes from the upload, from a template or from prepare, so every node produces it again.
 	Prepared Kind = "prepared"
 	// A Disposable file matches a built-in pattern, or the option disposable.
 	Disposable Kind = "disposable"
@@ -72,6 +71,9 @@ type Survey struct {
 	GuardsAllFiles bool      `json:"guards_all_files,omitempty"`
 	IsNeverSticky  bool      `json:"never_sticky,omitempty"`
 	Findings       []Finding `json:"findings,omitempty"`
+	// RunFiles has the files in HOME that have appeared or changed during a one-off command. Nothing shows whether that
+	// command or the app has written them, so they are never guarded. Findings does not include them.
+	RunFiles []Finding `json:"run_files,omitempty"`
 
 	// Node is the name of the node. HasOtherNodes is true if the app also runs on nodes that have their own data. The
 	// node that decides sets both.

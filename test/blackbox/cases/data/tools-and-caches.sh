@@ -1,6 +1,7 @@
 #!/bin/bash
 # A stateless app has SQLite files: a disposable cache in shared, the output of prepare in shared and HOME, the history of a
-# shell that run has started, and a shipped file whose journal mode it sets. No command refuses or warns, and the app fails over.
+# shell that run has started, and a shipped file whose journal mode it sets. No command refuses, and the app fails over.
+# Only the drain warns, and only of the history, which the app could also have created while the shell was open.
 # weight: 3
 # race
 . "$(dirname "$0")/../lib.bash"
@@ -37,6 +38,7 @@ silently ship 1 v1
 now "doctor names a file that is no data" not doctor_names 1 written
 first=$(place)
 silently sv 1 drain "n$first"
+grep -q "run, has left the SQLite database [^ ]*/history.sqlite on n$first, which" <<<"$said" || wrong "drain says: $said"
 home=$(place)
 blackout "$home"
 await "the app does not fail over" on web "n$(other "$first" "$home")"
