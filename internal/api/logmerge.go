@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
@@ -108,9 +109,7 @@ func (s *logStream) reportUnread(nick string, failure error) error {
 	if _, isKnown := s.unread.LoadOrStore(nick, true); isKnown {
 		return nil
 	}
-	if request, ok := errors.AsType[*url.Error](failure); ok {
-		failure = request.Err // The URL between the nodes means nothing to the user.
-	}
+	failure = secret.StripURL(failure) // The URL between the nodes means nothing to the user.
 	return s.write(new(unreadNodeLine(nick, failure.Error())))
 }
 

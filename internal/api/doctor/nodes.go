@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 	"syscall"
@@ -233,7 +232,6 @@ func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Pro
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = errors.New("it does not respond")
 	}
-	var request *url.Error
 	switch {
 	case errors.Is(err, gossip.ErrSignature):
 		p.Check, p.Problem = Secret, fmt.Sprintf("%s and %s have different cluster secrets", i.Nick, self.Nick)
@@ -249,10 +247,8 @@ func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Pro
 	case errors.Is(err, transit.ErrHandshakeStalled):
 		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, transit.ErrHandshakeStalled)
 		p.Hint = transit.StalledHandshakeAdvice
-	case errors.As(err, &request):
-		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, request.Err)
 	case err != nil:
-		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, err)
+		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, secret.StripURL(err))
 	default:
 		p.Severity, p.Problem = Warning, fmt.Sprintf("%s responds, but its state is %s", i.Nick, i.State)
 		if i.Problem != "" {
