@@ -21,6 +21,7 @@ func (c *Core) setLocalAvailability(s Availability) {
 	case !s.IsMember():
 		c.leaveCluster()
 		c.dropRecords()
+		c.dropAssignments()
 		c.records.needsSave = true
 		c.setStandaloneAutorestart(true)
 	case !before.IsMember():

@@ -164,6 +164,8 @@ type Core struct {
 	failingOver []*proc
 
 	records recordSet
+	// assignments holds what the cluster has assigned with @ and #.
+	assignments assignmentSet
 	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
 	// modified.
 	rollingOut scope
@@ -184,6 +186,7 @@ type Core struct {
 func New(now time.Time, cfg Config) *Core {
 	cfg.Clock = cmp.Or(cfg.Clock, new(hlc.Clock))
 	c := &Core{cfg: cfg, now: now, start: now, byApp: map[string]*application{}, groupStops: map[string]time.Time{}}
+	c.assignments = assignmentSet{}
 	c.initComponents()
 	for _, id := range cfg.Instances {
 		c.addNode(id)
@@ -452,6 +455,7 @@ func (c *Core) Report() Report {
 	r.KeepUnmovable = c.self.keepsUnmovable
 	r.Drain = c.self.drain
 	r.Records = c.records.sorted()
+	r.Assignments = c.listAssignments()
 	r.Replicas = c.replicas.replicaReport(c.self)
 	r.Replicas.Settings = c.settings.current.All()
 	return r

@@ -73,6 +73,7 @@ func (c *Core) enterState(to State) {
 		c.abortJobs()
 		c.saveRecords()
 		c.dropRecords()
+		c.dropAssignments()
 		c.followDeadline = c.now.Add(tickPeriod)
 		if c.isMaster() {
 			c.stopApplications()

@@ -11,8 +11,8 @@ import (
 // their indexes: # distributes them round-robin, and @ puts at most one on each node. As in Supvisors, an assignment is
 // final. It must therefore not depend on the order in which an update adds and removes the processes.
 
-// numberedNodes returns the nodes for a rule with @ or #, in the order of assignment. Every node computes the
-// assignment separately, so all must use the same order: that of the rule, else that of supvisors_list, else that of
+// numberedNodes returns the nodes for a rule with @ or #, in the order of assignment. Any node may compute the
+// assignment, so all must use the same order: that of the rule, else that of supvisors_list, else that of
 // joining. The order of the node table is unsuitable without supvisors_list, because each node then puts itself first.
 func (c *Core) numberedNodes(rule rules.Identifiers) []*node {
 	hasNodeList := len(c.cfg.Instances) > 1
@@ -24,32 +24,61 @@ func (c *Core) numberedNodes(rule rules.Identifiers) []*node {
 	return byAge.allowedNodes(rule)
 }
 
+func (p *proc) isNumbered() bool { return p.rules.Identifiers.At || p.rules.Identifiers.Hash }
+
+// numberedGroups returns the numbered processes of each program, in the order of their indexes.
+func (a *application) numberedGroups() (groups [][]*proc) {
+	positions := map[string]int{}
+	for _, p := range matching(a.unreplicated(), (*proc).isNumbered) {
+		program := p.info().Program
+		if _, ok := positions[program]; !ok {
+			positions[program] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[positions[program]] = append(groups[positions[program]], p)
+	}
+	for _, group := range groups {
+		slices.SortStableFunc(group, func(a, b *proc) int { return cmp.Compare(a.info().Index, b.info().Index) })
+	}
+	return groups
+}
+
 // assignNumbered assigns a node to each numbered process of the application that has none.
 func (c *Core) assignNumbered(app *application) {
-	groups := map[string][]*proc{}
-	var programs []string
-	for _, p := range app.unreplicated() {
-		if !p.rules.Identifiers.At && !p.rules.Identifiers.Hash {
-			continue
-		}
-		program := p.info().Program
-		if groups[program] == nil {
-			programs = append(programs, program)
-		}
-		groups[program] = append(groups[program], p)
-	}
-	if len(programs) == 0 {
+	groups := app.numberedGroups()
+	if len(groups) == 0 {
 		return
 	}
 	indexes := app.indexesByProgram()
-	for _, program := range programs {
-		c.assignGroup(groups[program], indexes[program])
+	var assigned []*proc
+	for _, group := range groups {
+		c.applySharedNodes(group)
+		assigned = append(assigned, c.assignGroup(group, indexes[group[0].info().Program])...)
+	}
+	c.publishAssignments(assigned, int64(c.wallNow()*1e6))
+}
+
+// applySharedNodes gives the unassigned processes of one program the nodes that the cluster has assigned to them. With
+// @, it skips a node that has gone to another process while this one did not exist.
+func (c *Core) applySharedNodes(procs []*proc) {
+	isTaken := map[*node]bool{}
+	for _, p := range procs {
+		isTaken[p.assigned] = true
+	}
+	for _, p := range procs {
+		if p.assigned != nil {
+			continue
+		}
+		if n := c.findSharedNode(p); n != nil && !(p.rules.Identifiers.At && isTaken[n]) {
+			c.setAssigned(p, n)
+			isTaken[n] = true
+		}
 	}
 }
 
-// assignGroup assigns the processes of one program. indexes is that program's entry in indexesByProgram.
-func (c *Core) assignGroup(procs []*proc, indexes []int) {
-	slices.SortStableFunc(procs, func(a, b *proc) int { return cmp.Compare(a.info().Index, b.info().Index) })
+// assignGroup assigns the processes of one program, and returns those that got a node. indexes is that program's entry
+// in indexesByProgram.
+func (c *Core) assignGroup(procs []*proc, indexes []int) (assigned []*proc) {
 	// A lower index without a process still uses up a turn, because an update may be about to add that process.
 	missingBefore := func(p *proc) int {
 		known, _ := slices.BinarySearch(indexes, p.info().Index)
@@ -59,24 +88,41 @@ func (c *Core) assignGroup(procs []*proc, indexes []int) {
 	for _, p := range procs {
 		round.later[p.assigned]++
 	}
+	var rule rules.Identifiers
+	var allowed []*node
 	skipped := 0
 	for _, p := range procs {
-		rule := p.rules.Identifiers
+		if !isSameRule(rule, p.rules.Identifiers) {
+			rule, allowed = p.rules.Identifiers, c.numberedNodes(p.rules.Identifiers)
+		}
 		if missing := missingBefore(p); missing > skipped {
-			round.skip(missing-skipped, c.numberedNodes(rule), rule)
+			round.skip(missing-skipped, allowed, rule)
 			skipped = missing
 		}
 		round.later[p.assigned]--
 		if p.assigned == nil {
-			p.assigned = round.next(c.numberedNodes(rule), rule)
+			c.setAssigned(p, round.next(allowed, rule))
 			if p.assigned == nil {
 				continue
 			}
-			c.touchProcess(p)
+			assigned = append(assigned, p)
 			c.log(Info, "process %s is assigned to %s", p.ns, p.assigned)
 		}
 		round.turns[p.assigned]++
 	}
+	return assigned
+}
+
+func (c *Core) setAssigned(p *proc, n *node) {
+	if p.assigned != n {
+		p.assigned = n
+		c.touchProcess(p)
+	}
+}
+
+// isSameRule reports whether two identifiers rules assign the same nodes.
+func isSameRule(a, b rules.Identifiers) bool {
+	return a.At == b.At && a.Hash == b.Hash && slices.Equal(a.Names, b.Names)
 }
 
 // indexesByProgram returns the sorted indexes of the known processes of each program.

@@ -88,6 +88,7 @@ func (c *Core) handlePeerReport(r *Report) {
 		c.setInstance(n, InstanceChecked)
 	}
 	c.mergeDone()
+	c.mergeAssignments(r.Assignments)
 	c.mergeReportedRecords(n, r.Records)
 	c.replicas.replaceReplicaReport(n, r.Replicas)
 	c.deriveRecords(n)
@@ -179,6 +180,8 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		c.handleProcessChange(n, &info)
 	case d.Records != nil:
 		c.mergePeerRecords(n, d.Records)
+	case d.Assignments != nil:
+		c.mergeAssignments(d.Assignments)
 	case d.Replicas != nil:
 		c.replicas.applyReplicaDelta(n, d.Replicas)
 	case d.Shutdown != nil:

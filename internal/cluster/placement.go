@@ -219,7 +219,7 @@ func (c *Core) applicationNodes(app *application) []*node {
 
 // possibleNodes returns the nodes that the identifiers rule allows for a process.
 func (c *Core) possibleNodes(p *proc) []*node {
-	if p.rules.Identifiers.At || p.rules.Identifiers.Hash {
+	if p.isNumbered() {
 		if p.assigned == nil {
 			return nil
 		}

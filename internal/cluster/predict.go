@@ -234,6 +234,7 @@ func (c *Core) clone() *Core {
 	t.leaseVoters = c.leaseVoters
 	t.participants = c.participants
 	t.records.byName = maps.Clone(c.records.byName)
+	t.assignments = maps.Clone(c.assignments)
 	nodes := map[*node]*node{}
 	for _, n := range c.nodes {
 		m := *n

@@ -181,8 +181,7 @@ func (c *Core) reloadRules(set *rules.Set) {
 func (c *Core) setRules(p *proc, r rules.Program) {
 	// The load must be subtracted while the old expected_loading is still in place.
 	c.subtractLoad(p)
-	if was, is := p.rules.Identifiers, r.Identifiers; was.At != is.At || was.Hash != is.Hash ||
-		!slices.Equal(was.Names, is.Names) {
+	if !isSameRule(p.rules.Identifiers, r.Identifiers) {
 		p.assigned = nil
 	}
 	if p.infos[c.self] != nil && c.self.availability.IsMember() && r.RunningFailure.WholeApplication() &&

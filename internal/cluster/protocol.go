@@ -28,6 +28,8 @@ const (
 	EarlyStepsProtocol = 5
 	// WaivedDataProtocol obeys ReplicaPlan.WaivedGeneration.
 	WaivedDataProtocol = 5
+	// AssignmentsProtocol shares the assignments of @ and #.
+	AssignmentsProtocol = 5
 
 	// CurrentProtocol is the protocol number of this release.
 	CurrentProtocol = TicketsProtocol

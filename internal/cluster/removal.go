@@ -49,8 +49,7 @@ func (c *Core) forgetNode(n *node) {
 		for _, p := range slices.Clone(app.procs) {
 			c.removeProcess(n, p.ns)
 			if p.assigned == n {
-				p.assigned = nil
-				c.touchProcess(p)
+				c.setAssigned(p, nil)
 			}
 		}
 	}

@@ -353,6 +353,8 @@ type Report struct {
 	Drain         *Drain `json:"drain,omitempty"`
 	// Records is the desired state of the cluster, including the records that other nodes wrote.
 	Records []Record `json:"records,omitempty"`
+	// Assignments includes those that other nodes made. Releases up to 0.5 do not send them.
+	Assignments []NodeAssignment `json:"assignments,omitempty"`
 	// Replicas is nil if the node runs a release without replicas.
 	Replicas *ReplicaReport `json:"replicas,omitempty"`
 }
@@ -397,6 +399,8 @@ type Delta struct {
 
 	// Records holds new records of the desired state. Earlier releases ignore them.
 	Records []Record `json:"records,omitempty"`
+	// Assignments holds those that the node has just made. Releases up to 0.5 ignore them.
+	Assignments []NodeAssignment `json:"assignments,omitempty"`
 	// Replicas holds changes of replicated programs and of settings. Earlier releases ignore them.
 	Replicas *ReplicaReport `json:"replicas,omitempty"`
 }

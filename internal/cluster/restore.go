@@ -169,6 +169,12 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		c.records.reviewAt = at(s.Records.ReviewAt)
 		c.records.changed = nil
 	}
+	if s.Shared.Protocol < AssignmentsProtocol {
+		c.deriveAssignments()
+	}
+	for _, a := range s.Assignments {
+		c.assignments[a.Name] = a
+	}
 	jobs.restore(&s)
 	if s.HasNewCapacity && c.isActingMaster() {
 		c.startApplications()

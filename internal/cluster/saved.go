@@ -35,6 +35,7 @@ type Saved struct {
 	Conciliated       []process.Namespec      `json:"conciliated,omitempty"`
 	ConciliatedAt     relativeTime            `json:"conciliated_at"`
 	GroupStops        map[string]relativeTime `json:"group_stops,omitempty"`
+	Assignments       []NodeAssignment        `json:"assignments,omitempty"`
 	// Records is nil if an earlier release saved the state.
 	Records        *savedRecords `json:"records,omitempty"`
 	RestoredFrozen []Frozen      `json:"recalled,omitempty"`
@@ -235,6 +236,7 @@ func (c *Core) Save(now time.Time) Saved {
 	s.Starter, s.AfterStop = c.starter.save(since)
 	s.Replicas = c.replicas.save()
 	c.freezer.save(&s)
+	s.Assignments = c.listAssignments()
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.cfg.Clock.Latest(), ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{

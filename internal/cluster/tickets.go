@@ -232,7 +232,7 @@ func newTicket(p *proc, kind plan.Kind, cause Cause) *ticket {
 func (c *Core) issue(t *ticket) {
 	p := t.proc
 	// The node that @ or # assigns is final, so the assignment waits until the process is really wanted.
-	needsAssignment := p.assigned == nil && (p.rules.Identifiers.At || p.rules.Identifiers.Hash)
+	needsAssignment := p.assigned == nil && p.isNumbered()
 	if needsAssignment && (t.Kind > plan.Created || c.isDesired(p)) {
 		c.assignNumbered(p.app)
 	}
