@@ -128,6 +128,8 @@ type node struct {
 	lossReason string
 	// downReason says why the node does not participate in the cluster.
 	downReason DownReason
+	// admittedAt is when the node last became RUNNING. It is zero after an upgrade.
+	admittedAt time.Time
 	// losses holds the times for InstanceView.Losses. Both slices share the same underlying array.
 	losses []time.Time
 	// upAtShutdown lists the processes that were up on the node when it began to shut down.
@@ -293,6 +295,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	if s == InstanceRunning {
 		c.setLeft(n, false)
 		n.hasJoined = true
+		n.admittedAt = c.now
 		c.markDueOn(n)
 		c.recordFact(c.participationFact(n))
 	}

@@ -66,6 +66,8 @@ type InstanceView struct {
 	// was lost unexpectedly.
 	Shutdown   *NodeShutdown
 	DownReason DownReason
+	// AdmittedAt is when the node last became RUNNING for the local node. It may be zero.
+	AdmittedAt time.Time
 	// Losses has the last few times at which the node was lost while it was not drained, oldest first.
 	Losses []time.Time
 	// KeepUnmovable is true while a user drains the node. See LocalKeepUnmovable.
@@ -235,6 +237,7 @@ func (n *node) buildView() *InstanceView {
 		Drain:          n.drain,
 		DownReason:     n.downReason,
 		IsSuspected:    n.isSuspected && n.state == InstanceRunning,
+		AdmittedAt:     n.admittedAt,
 		Losses:         n.losses,
 		Problem:        n.problem,
 		ConfigMismatch: n.configMismatch,

@@ -263,10 +263,23 @@ func nodes() *cluster.View {
 	return v
 }
 
+func TestArrivingOrLeavingNodeHasNoBrokenLinks(t *testing.T) {
+	now := time.Now()
+	for _, changing := range []int{1, 2} {
+		v := nodes()
+		v.Instances[2].Modes.Instances = map[string]cluster.InstanceState{"h2:61000": cluster.InstanceStopped}
+		v.Instances[changing].AdmittedAt = now
+		want(t, Nodes(v, Peers{}, now))
+		want(t, Nodes(v, Peers{}, now.Add(connectDelay)), "error ports n3: n3 receives no messages from n2")
+		v.Instances[changing].Shutdown = &cluster.NodeShutdown{}
+		want(t, Nodes(v, Peers{}, now.Add(connectDelay)))
+	}
+}
+
 func TestNodes(t *testing.T) {
 	v := nodes()
 	same := map[string]string{"h1:61000": "1.0", "h2:61000": "1.0"}
-	want(t, Nodes(v, Peers{Versions: same, Rules: same}))
+	want(t, Nodes(v, Peers{Versions: same, Rules: same}, time.Now()))
 
 	v.Instances[1].Tick.Wall += 60
 	v.Instances[1].ConfigMismatch = "starting_strategy is CONFIG here and LOCAL there"
@@ -285,7 +298,8 @@ func TestNodes(t *testing.T) {
 		Versions: map[string]string{"h1:61000": "1.0", "h2:61000": "1.1", "h3:61000": "1.0"},
 		Rules:    map[string]string{"h1:61000": "a", "h3:61000": ""},
 		Reached:  map[string]error{"h4:61000": fmt.Errorf("node h4: %w", refused)},
-	}),
+	}, time.Now()),
+
 		"error names n6: n6 does not participate in the cluster: its nick n2 is already used by h2:61000",
 		"error options n5: n5 is ISOLATED: its options are inconsistent",
 		"error ports n3: n3 receives no messages from n2",
@@ -303,23 +317,23 @@ func TestNodes(t *testing.T) {
 	} {
 		v := nodes()
 		v.Instances[3].State = cluster.InstanceStopped
-		want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": err}}), line)
+		want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": err}}, time.Now()), line)
 	}
 
 	v = nodes()
 	v.Instances[3].State, v.Instances[3].Availability = cluster.InstanceStopped, cluster.Withdrawn
 	v.Instances[4].State, v.Instances[4].DownReason.Kind = cluster.InstanceStopped, cluster.WasShutDown
-	want(t, Nodes(v, Peers{Reached: map[string]error{"h5:61000": refused}}))
+	want(t, Nodes(v, Peers{Reached: map[string]error{"h5:61000": refused}}, time.Now()))
 	v.Self.State, v.Self.Problem = cluster.InstanceStopped, "its name is in use by the node at 10.0.0.7"
-	want(t, Nodes(v, Peers{}), "error names n1: n1 does not participate in its cluster: its name is in use by the node at 10.0.0.7")
+	want(t, Nodes(v, Peers{}, time.Now()), "error names n1: n1 does not participate in its cluster: its name is in use by the node at 10.0.0.7")
 }
 
 func TestLostNode(t *testing.T) {
 	v := nodes()
 	v.Instances[3].State, v.Instances[3].DownReason.Kind = cluster.InstanceStopped, cluster.WasLost
-	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": syscall.ECONNREFUSED}}),
+	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": syscall.ECONNREFUSED}}, time.Now()),
 		"error lost n4: n1 cannot reach n4: connection refused")
-	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": gossip.ErrSignature}}),
+	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": gossip.ErrSignature}}, time.Now()),
 		"error secret n4: n4 and n1 have different cluster secrets")
 }
 
@@ -331,7 +345,7 @@ func TestOneWayLinkNamesDirectionAndAdvisesNoRemoval(t *testing.T) {
 		i.State, i.DownReason = cluster.InstanceStopped, cluster.DownReason{Kind: cluster.WasLost}
 	}
 	unreached := fmt.Errorf("%w; %w", context.DeadlineExceeded, gossip.ErrOneWay)
-	found := Nodes(v, Peers{Reached: map[string]error{"h2:61000": nil, "h3:61000": unreached}})
+	found := Nodes(v, Peers{Reached: map[string]error{"h2:61000": nil, "h3:61000": unreached}}, time.Now())
 	want(t, found,
 		"error ports n2: n2 receives no messages from n1, although n1 receives those of n2",
 		"error ports n3: n1 cannot reach n3: it does not respond")
@@ -345,5 +359,5 @@ func TestOneWayLinkNamesDirectionAndAdvisesNoRemoval(t *testing.T) {
 func TestLateTickIsNoClockSkew(t *testing.T) {
 	v := nodes()
 	v.Instances[1].Tick.Wall -= 6
-	want(t, Nodes(v, Peers{}))
+	want(t, Nodes(v, Peers{}, time.Now()))
 }

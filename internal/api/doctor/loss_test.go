@@ -107,7 +107,7 @@ func TestImpactOfAbsentNode(t *testing.T) {
 	} {
 		v := lossView("up up2")
 		v.Instances[1].DownReason.Kind = kind
-		found := Nodes(v, Peers{Reached: map[string]error{"n1": syscall.ECONNREFUSED}})
+		found := Nodes(v, Peers{Reached: map[string]error{"n1": syscall.ECONNREFUSED}}, time.Now())
 		if len(found) != 1 || found[0].Impact != want {
 			t.Errorf("kind %d: got %+v, want the impact %q", kind, found, want)
 		}

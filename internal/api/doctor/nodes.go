@@ -25,6 +25,8 @@ const (
 	// maxTickDelay is how long a tick may take on a bad link. A late tick makes its sender's clock look slow, so a
 	// smaller difference is reported only by the node whose own clock is behind.
 	maxTickDelay = 20 * time.Second
+	// connectDelay is how long a node that has just arrived may take to connect to all others.
+	connectDelay = 3 * time.Second
 )
 
 // Peers holds the information that was collected from the other nodes. The maps are keyed by node identifier,
@@ -46,7 +48,7 @@ type Peers struct {
 }
 
 // Nodes reports problems with the nodes of the cluster, as seen from this node.
-func Nodes(v *cluster.View, peers Peers) (found []Problem) {
+func Nodes(v *cluster.View, peers Peers, now time.Time) (found []Problem) {
 	add := func(severity Severity, check Check, name, hint, format string, args ...any) *Problem {
 		found = append(found, Problem{
 			Severity: severity,
@@ -108,7 +110,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 					"the clocks of %s and %s are %s apart", pair[0], pair[1], apart.Abs().Round(time.Second))
 			}
 		}
-		if i.State != cluster.InstanceRunning {
+		if !shouldBeConnected(i, now) {
 			continue
 		}
 		// Report nodes that this node can reach but node i cannot. Nodes that this node cannot reach were
@@ -118,7 +120,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			if state == cluster.InstanceChecked && awaitsSequence(v, other) {
 				continue
 			}
-			if known && i != self && other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
+			if known && i != self && shouldBeConnected(other, now) && state != cluster.InstanceRunning {
 				p := add(Error, Ports, i.Nick, advisePort(i, other), "%s receives no messages from %s", i.Nick, other.Nick)
 				p.Instance = "to " + other.Nick
 				p.Command = WhyCommand(i.Nick)
@@ -137,6 +139,12 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		p.Impact = "where a process starts depends on the node that gets the command"
 	}
 	return found
+}
+
+// shouldBeConnected reports whether a node runs, and is neither arriving nor shutting down. The nodes do not notice such
+// changes at the same moment.
+func shouldBeConnected(i *cluster.InstanceView, now time.Time) bool {
+	return i.State == cluster.InstanceRunning && i.Shutdown == nil && now.Sub(i.AdmittedAt) >= connectDelay
 }
 
 // describeAbsence completes the problem of the absent node i with the facts that do not depend on the diagnosis.

@@ -1,6 +1,9 @@
 package doctor
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestBuildsWithOneVersion(t *testing.T) {
 	const prefix = "warning versions: the nodes have different versions: "
@@ -28,7 +31,7 @@ func TestBuildsWithOneVersion(t *testing.T) {
 
 				UnknownCommit: unknown,
 			}
-			want(t, Nodes(nodes(), peers), tt.want...)
+			want(t, Nodes(nodes(), peers, time.Now()), tt.want...)
 		})
 	}
 }

@@ -30,7 +30,7 @@ func TestSlowIncidents(t *testing.T) {
 					n.State, n.Shutdown = cluster.InstanceStopped, &cluster.NodeShutdown{}
 					n.DownReason = cluster.DownReason{Kind: cluster.WasLost, Reason: "it has not come back"}
 				}
-				return doctor.Nodes(v, doctor.Peers{Reached: map[string]error{"n3": syscall.EHOSTUNREACH}})
+				return doctor.Nodes(v, doctor.Peers{Reached: map[string]error{"n3": syscall.EHOSTUNREACH}}, time.Now())
 			},
 			key: "node/n3", cause: "it has not come back", next: "supervisorctl why n3", delay: problemDelay,
 		},

@@ -115,7 +115,7 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 	v := e.lister.view()
 	s := summary{Merger: v.Self.Nick}
 	if !v.Self.Availability.IsMember() {
-		s.Nodes = doctor.Nodes(v, doctor.Peers{})
+		s.Nodes = doctor.Nodes(v, doctor.Peers{}, time.Now())
 		return s
 	}
 	q := request{Topic: topicReport, Depth: d, Since: e.lister.seen.all()}
@@ -151,7 +151,8 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 			s.Unknown = append(s.Unknown, i.Nick)
 		}
 	}
-	s.Nodes = append(doctor.Nodes(v, facts), doctor.FlappingNodes(v, losses, time.Now())...)
+	now := time.Now()
+	s.Nodes = append(doctor.Nodes(v, facts, now), doctor.FlappingNodes(v, losses, now)...)
 	return s
 }
 
