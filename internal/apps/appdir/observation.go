@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
 )
 
-// An Observation spans a command whose output does not count as written.
+// An Observation finds the files that appear or change while prepare or a one-off command runs.
 type Observation struct {
 	places   []survey.Place
 	isOneOff bool
@@ -24,16 +24,16 @@ type Observation struct {
 // ObserveBuild surveys the places outside the versions before the prepare command. s.Dir.App must not be nil.
 func (s Switch) ObserveBuild(ctx context.Context) (*Observation, error) {
 	o := &Observation{places: []survey.Place{survey.InData, survey.InHome, survey.InPath, survey.BehindLink}}
-	return o, o.begin(ctx, s)
+	return o, o.noteExistingFiles(ctx, s)
 }
 
 // ObserveRun surveys HOME before a one-off command. s.Dir.App must not be nil.
 func (s Switch) ObserveRun(ctx context.Context) (*Observation, error) {
 	o := &Observation{places: []survey.Place{survey.InHome}, isOneOff: true}
-	return o, o.begin(ctx, s)
+	return o, o.noteExistingFiles(ctx, s)
 }
 
-func (o *Observation) begin(ctx context.Context, s Switch) error {
+func (o *Observation) noteExistingFiles(ctx context.Context, s Switch) error {
 	o.written, o.fromRun, o.seed = map[uint64]bool{}, map[uint64]bool{}, maphash.MakeSeed()
 	return o.newWalker(ctx, s).run(func(f file) error {
 		switch {
@@ -62,8 +62,8 @@ func (o *Observation) mayHaveProduced(w *walker, f file) bool {
 		(f.kind != survey.WrittenSQLite || !w.origins.isOpenForWriting(f.entry))
 }
 
-// attribute returns a file as a survey would classify it if the command ended now.
-func (o *Observation) attribute(w *walker, f file) file {
+// attributeFile returns a file as a survey would classify it if the command ended now.
+func (o *Observation) attributeFile(w *walker, f file) file {
 	switch {
 	case f.kind == survey.Prepared || !o.mayHaveProduced(w, f):
 	case o.isOneOff || o.fromRun[o.hash(f)]:
@@ -92,7 +92,8 @@ func (o *Observation) Finish(ctx context.Context, s Switch) error {
 	err := w.run(func(f file) error {
 		// A command that has ended meanwhile may have recorded a file that was incomplete when this one began.
 		isRecorded := before[f.site.place] != nil && before[f.site.place].has(f.site.locate(f.entry))
-		switch f = o.attribute(w, f); {
+		f = o.attributeFile(w, f)
+		switch {
 		case f.isFromRun:
 			add(duringRun, f)
 		case f.kind == survey.Prepared && (isRecorded || o.mayHaveProduced(w, f)):

@@ -24,8 +24,8 @@ import (
 // writes too. A survey before each command therefore notes the files that are written already. Afterwards, all other
 // files count as the command's output until they change.
 //
-// Every node runs prepare, so its output can be left behind. That is not true of a one-off command, which may also stay
-// open for days while the app creates files. What appears during such a command is therefore recorded separately.
+// Every node runs prepare, so a move loses none of its output. A one-off command runs on one node only, and may stay open
+// for days while the app creates files. The files that appear during such a command are therefore recorded separately.
 
 const (
 	// ownPrefix begins the names of the daemon's own files among those of an app.
@@ -119,8 +119,8 @@ func (o *origins) newClassifier(at *site) (classifier, error) {
 	return c.withDisposable(option)
 }
 
-// isFromRun reports whether a written file is as a one-off command has left it, and no program has it open as a
-// database.
+// isFromRun reports whether a written file was recorded after a one-off command, has not changed since, and is not open as
+// a database.
 func (o *origins) isFromRun(f file) bool {
 	if f.site.place != survey.InHome || !f.kind.IsWritten() || o.record()[duringRun] == nil {
 		return false

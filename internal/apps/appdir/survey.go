@@ -48,7 +48,7 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 	err := w.run(func(f file) error {
 		if s.From.ListCommands != nil {
 			for _, o := range s.From.ListCommands() {
-				f = o.attribute(w, f)
+				f = o.attributeFile(w, f)
 			}
 		}
 		if f.isFromRun {

@@ -115,7 +115,8 @@ func (t *draftOrder) findDataUsers(p *cluster.ProgramView, programs []*cluster.P
 	}
 	writers := t.findWriters()
 	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
-		return !slices.Contains(writers, node) && len(t.preflights[node].Data.readLeft(t.Subject.Name()).Findings) == 0
+		left := t.preflights[node].Data.readLeft(t.Subject.Name())
+		return !slices.Contains(writers, node) && len(left.Findings) == 0 && len(left.RunFiles) == 0
 	})
 }
 

@@ -36,19 +36,23 @@ func (s Survey) Explain(c Command, a Action) (messages []Message) {
 }
 
 func (s Survey) explainRunFiles(c Command) Message {
-	m := Message{Place: InHome, Remedy: "copy the files that the app needs to its new node"}
-	loss := "which other nodes do not have"
+	files := Describe(s.RunFiles)
+	m := Message{Place: InHome}
 	switch {
 	case c.SwitchesVersion():
-		loss, m.Remedy = "but this version has another HOME", "copy the files that the app needs to the new HOME"
+		m.Problem = "user: this version has another HOME, without " + files
+		m.Remedy = "copy the files that the app needs to the new HOME"
 	case c == DataSave:
-		loss, m.Remedy = "which the archive lacks", "keep the files that the app needs in a shared path, and delete the others"
+		m.Problem = fmt.Sprintf("the archive of %s lacks %s on %s", s.App, files, s.Node)
+		m.Remedy = "keep the files that the app needs in a shared path, and delete the others"
+	case c == Relocate:
+		m.Problem = "nodes: the app runs on other nodes without " + files
+		m.Remedy = "copy the files that the app needs to its new node"
+	default:
+		m.Problem = fmt.Sprintf("%s leaves %s behind on %s", s.App, files, s.Node)
+		m.Remedy = "copy the files that the app needs to its new node"
 	}
-	node := ""
-	if s.Node != "" {
-		node = " on " + s.Node
-	}
-	m.Problem = fmt.Sprintf("%s, or a command of supervisorctl run, has left %s%s, %s", s.App, Describe(s.RunFiles), node, loss)
+	m.Problem += " (created or changed during supervisorctl run, by that command or by the app)"
 	return m
 }
 

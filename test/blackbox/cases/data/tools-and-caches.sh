@@ -38,7 +38,7 @@ silently ship 1 v1
 now "doctor names a file that is no data" not doctor_names 1 written
 first=$(place)
 silently sv 1 drain "n$first"
-grep -q "run, has left the SQLite database [^ ]*/history.sqlite on n$first, which" <<<"$said" || wrong "drain says: $said"
+grep -q "leaves the SQLite database [^ ]*/history.sqlite behind on n$first " <<<"$said" || wrong "drain says: $said"
 home=$(place)
 blackout "$home"
 await "the app does not fail over" on web "n$(other "$first" "$home")"
