@@ -2,17 +2,16 @@ package cluster
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// With a fixed list of nodes, every node computes the same assignments for @ and # (see numbered.go). If nodes can join
-// and leave, the result depends on when it is computed. The node that assigns a process therefore tells the others, and
-// a node that restarts learns the assignments from its peers. They are not stored on disk.
+// From a list of names, every node computes the same assignments for @ and # (see numbered.go). If the rule has no
+// names, and nodes can join and leave, the result depends on when it is computed. The node that assigns such a process
+// therefore tells the others, and a node that restarts learns the assignments from its peers. Assignments survive an
+// upgrade in place, but not a restart of all nodes.
 
-// A NodeAssignment gives a node to a process that has @ or # in its identifiers rule.
+// A NodeAssignment gives a node to a process that has @ or # as its identifiers rule.
 type NodeAssignment struct {
 	Name process.Namespec `json:"name"`
 	// Rule is the identifiers rule to which the assignment applies.
@@ -21,23 +20,16 @@ type NodeAssignment struct {
 	Node string `json:"node"`
 	// Generation counts the assignments that the process has had, including this one.
 	Generation int `json:"generation"`
-	// Clock is the time of the assignment, in microseconds since the Unix epoch.
+	// Clock is the time of the assignment, in microseconds since the Unix epoch. deriveAssignments negates it.
 	Clock int64 `json:"clock,omitempty"`
 }
 
-// supersedes reports whether a replaces old. Within a generation the earlier assignment wins, so that a node which has
-// started without its peers does not move their processes.
+// supersedes reports whether a replaces old. Within a generation the lower clock wins, because the later assignment
+// usually comes from a node that has started without its peers.
 func (a NodeAssignment) supersedes(old NodeAssignment) bool {
 	return cmp.Or(cmp.Compare(a.Generation, old.Generation), cmp.Compare(old.Clock, a.Clock),
 		cmp.Compare(a.Node, old.Node), cmp.Compare(a.Rule, old.Rule)) > 0
 }
-
-// An assignmentSet holds assignments by name. They outlive the removal of a process, because only some nodes may see
-// the moment during an update in which no node has it.
-type assignmentSet map[process.Namespec]NodeAssignment
-
-// maxOrphanAssignments limits the assignments of processes that no node has any more.
-const maxOrphanAssignments = 10_000
 
 // sharesAssignments reports whether the local node exchanges assignments with its peers.
 func (c *Core) sharesAssignments() bool {
@@ -45,53 +37,87 @@ func (c *Core) sharesAssignments() bool {
 	return hasChangingNodes && c.self.availability.IsMember() && !c.state().isClosing()
 }
 
-// findSharedNode returns the node that the cluster has assigned to a process under its current rule, or nil.
-func (c *Core) findSharedNode(p *proc) *node {
-	if a, ok := c.assignments[p.ns]; ok && a.Rule == p.rules.Identifiers.String() {
-		return c.byID[a.Node]
-	}
-	return nil
-}
-
-// publishAssignments tells the peers the nodes that the local node has just given to some processes.
+// publishAssignments tells the peers the nodes that the local node has just given to some processes. It leaves out the
+// processes whose rule has names.
 func (c *Core) publishAssignments(procs []*proc, clock int64) {
+	procs = matching(procs, func(p *proc) bool { return p.rules.Identifiers.All })
 	if len(procs) == 0 || !c.sharesAssignments() {
 		return
 	}
-	list := mapSlice(procs, func(p *proc) NodeAssignment {
-		return NodeAssignment{
+	for _, p := range procs {
+		c.assignments[p.ns] = NodeAssignment{
 			Name:       p.ns,
 			Rule:       p.rules.Identifiers.String(),
 			Node:       p.assigned.id.Identifier,
 			Generation: c.assignments[p.ns].Generation + 1,
 			Clock:      clock,
 		}
-	})
-	c.mergeAssignments(list)
-	c.share(Delta{Assignments: list})
+	}
+	c.share(Delta{Assignments: mapSlice(procs, func(p *proc) NodeAssignment { return c.assignments[p.ns] })})
 }
 
-// mergeAssignments keeps the assignments that supersede the known ones. If the process, its rule or the node is not
-// known yet, applySharedNodes applies the assignment later.
-func (c *Core) mergeAssignments(list []NodeAssignment) {
+// mergeAssignments keeps the assignments of a peer that supersede the known ones. It returns the known ones that the
+// peer lacks.
+func (c *Core) mergeAssignments(list []NodeAssignment) (lacked []NodeAssignment) {
 	if !c.sharesAssignments() {
-		return
+		return nil
 	}
+	var changed []string
 	for _, a := range list {
-		if !a.supersedes(c.assignments[a.Name]) {
+		if known := c.assignments[a.Name]; a.supersedes(known) {
+			c.assignments[a.Name] = a
+			changed = appendNew(changed, a.Name.Group)
+		} else if known.Generation > 0 && known != a {
+			lacked = append(lacked, known)
+		}
+	}
+	for _, name := range changed {
+		if app := c.byApp[name]; app != nil {
+			c.applyAssignments(app)
+		}
+	}
+	return lacked
+}
+
+// handleNewAssignments merges the assignments that a peer has just made, and corrects those that lose.
+func (c *Core) handleNewAssignments(list []NodeAssignment) {
+	if lacked := c.mergeAssignments(list); len(lacked) > 0 {
+		c.share(Delta{Assignments: lacked})
+	}
+}
+
+// applyAssignments gives the processes of an application the nodes that the cluster has assigned under their current
+// rules.
+func (c *Core) applyAssignments(app *application) {
+	for _, group := range app.numberedGroups() {
+		c.applyGroupAssignments(group)
+	}
+}
+
+// applyGroupAssignments is applyAssignments for the processes of one program. If two processes with @ have the same
+// node, the one that runs there keeps it, or else the first.
+func (c *Core) applyGroupAssignments(procs []*proc) {
+	keepers := map[*node]*proc{}
+	for _, p := range procs {
+		rule := p.rules.Identifiers
+		a, ok := c.assignments[p.ns]
+		if !ok || a.Rule != rule.String() {
 			continue
 		}
-		c.assignments[a.Name] = a
-		if p := c.find(a.Name); p != nil && p.isNumbered() && a.Rule == p.rules.Identifiers.String() {
-			c.setAssigned(p, c.byID[a.Node])
+		n := c.byID[a.Node]
+		if rival := keepers[n]; rule.At && rival != nil {
+			if !p.runsOn(n) || rival.runsOn(n) {
+				c.setAssigned(p, nil)
+				continue
+			}
+			c.setAssigned(rival, nil)
 		}
-	}
-	if len(c.assignments) > maxOrphanAssignments && len(c.assignments)-len(c.listAssignments()) > maxOrphanAssignments {
-		maps.DeleteFunc(c.assignments, func(name process.Namespec, _ NodeAssignment) bool { return c.find(name) == nil })
+		keepers[n] = p
+		c.setAssigned(p, n)
 	}
 }
 
-// listAssignments returns the assignments of the processes that exist.
+// listAssignments returns the shared assignments of the processes that exist.
 func (c *Core) listAssignments() (list []NodeAssignment) {
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -112,32 +138,30 @@ func (c *Core) dropAssignments() {
 	clear(c.assignments)
 }
 
-// deriveAssignments follows an upgrade from a release in which each node had its own assignments. A process keeps the
-// node on which it runs, or the absent node for which it waits. All other processes are assigned at their next start.
+// deriveAssignments creates the shared assignments after an upgrade from a release that did not share them. A process
+// keeps the node on which it runs, or the absent node for which it waits. The others are assigned at their next start.
 func (c *Core) deriveAssignments() {
 	if !c.sharesAssignments() {
 		return
 	}
 	var kept []*proc
 	for _, app := range c.apps {
-		for _, group := range app.numberedGroups() {
-			var taken []*node
-			for _, p := range group {
-				n := p.assigned
-				if len(p.running) == 1 {
-					n = p.running[0]
-				} else if n != nil && n.state.isActive() {
-					n = nil
-				}
-				rule := p.rules.Identifiers
-				if !slices.Contains(c.allowedNodes(rule), n) || rule.At && slices.Contains(taken, n) {
-					n = nil
-				}
-				if p.assigned = n; n != nil {
-					kept, taken = append(kept, p), appendNew(taken, n)
-				}
+		for _, p := range app.unreplicated() {
+			switch {
+			case !p.isNumbered() || !p.rules.Identifiers.All:
+			case len(p.running) == 1:
+				p.assigned = p.running[0]
+				kept = append(kept, p)
+			case p.assigned != nil && !p.assigned.state.isActive():
+				kept = append(kept, p)
+			default:
+				p.assigned = nil
 			}
 		}
 	}
-	c.publishAssignments(kept, 0) // The zero clock precedes all assignments that other nodes have computed.
+	// The negated clock lets these assignments win over computed ones, and over those of nodes that were upgraded earlier.
+	c.publishAssignments(kept, -int64(c.wallNow()*1e6))
+	for _, app := range c.apps {
+		c.applyAssignments(app)
+	}
 }

@@ -39,7 +39,7 @@ func TestAssignmentsConvergeInAnyOrder(t *testing.T) {
 		assignmentOf(0, "#", "n1", 1, 20), // A node that has started alone made this one.
 		assignmentOf(1, "#", "gone", 1, 10),
 		assignmentOf(1, "#", "n2", 2, 30),
-		assignmentOf(2, "#,n2", "n2", 1, 10), // The local node has another rule.
+		assignmentOf(2, "@", "n2", 1, 10), // The local node has another rule.
 	}
 	for range 2 {
 		l := newAssignmentLab(t, "#")
@@ -67,25 +67,56 @@ func TestNewAssignmentFillsGapAndIsPublished(t *testing.T) {
 	}
 }
 
-func TestReturningProcessDoesNotShareItsFormerNode(t *testing.T) {
+func TestNoTwoProcessesWithAtShareNode(t *testing.T) {
 	l := newAssignmentLab(t, "@")
+	l.process("n3", "work:p_1", process.Starting, process.Running)
 	l.delta("n2", Delta{Assignments: []NodeAssignment{
-		assignmentOf(0, "@", "n1", 1, 10), assignmentOf(1, "@", "n3", 2, 20), assignmentOf(3, "@", "n3", 1, 10),
+		assignmentOf(0, "@", "n3", 1, 10), assignmentOf(1, "@", "n3", 1, 20), assignmentOf(2, "@", "n3", 1, 30),
 	}})
-	l.info("n1", stopped("work:p_3"))
 	l.c.assignNumbered(l.app("work"))
-	if n := l.proc("work:p_3").assigned; n != nil {
-		t.Errorf("p_3 gets %s, although the others have %s", n, l.assignedNodes())
+	if got, want := l.assignedNodes(), "n1 n3 n2"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
-func TestFixedListSharesNoAssignments(t *testing.T) {
+func TestLosingAssignmentIsCorrected(t *testing.T) {
 	l := newAssignmentLab(t, "#")
-	l.c.cfg.Discovery = false
-	l.delta("n2", Delta{Assignments: []NodeAssignment{assignmentOf(0, "#", "n3", 1, 10)}})
+	first := []NodeAssignment{assignmentOf(0, "#", "n3", 1, 10)}
+	isCorrection := func(e Effect) bool {
+		share, ok := e.(Share)
+		return ok && slices.Equal(share.Delta.Assignments, first)
+	}
+	for _, nick := range []string{"n2", "n3"} {
+		if slices.ContainsFunc(l.delta(nick, Delta{Assignments: first}), isCorrection) {
+			t.Errorf("the assignment from %s is echoed", nick)
+		}
+	}
+	effects := l.delta("n2", Delta{Assignments: []NodeAssignment{assignmentOf(0, "#", "n1", 1, 20)}})
+	if !slices.ContainsFunc(effects, isCorrection) {
+		t.Errorf("got %v, want a Delta with the first assignment", effects)
+	}
+}
+
+func TestRemovedProcessLosesItsAssignment(t *testing.T) {
+	l := newAssignmentLab(t, "#")
+	l.info("n2", stopped("work:p_3"))
+	l.delta("n2", Delta{Assignments: []NodeAssignment{assignmentOf(3, "#", "n2", 1, 10)}})
+	l.delta("n2", Delta{Removed: &process.Namespec{Group: "work", Process: "p_3"}})
+	l.info("n2", stopped("work:p_3"))
 	l.c.assignNumbered(l.app("work"))
-	if got, shared := l.assignedNodes(), l.c.Report().Assignments; got != "n1 n2 n3" || shared != nil {
-		t.Errorf("got %s and the shared assignments %v, want the order of the list and none", got, shared)
+	if got := l.proc("work:p_3").assigned.id.Nick; got != "n1" {
+		t.Errorf("got %s, want n1", got)
+	}
+}
+
+func TestListedNodesNeedNoSharedAssignments(t *testing.T) {
+	for identifiers, hasDiscovery := range map[string]bool{"#": false, "#,n1,n2,n3": true} {
+		l := newAssignmentLab(t, identifiers)
+		l.c.cfg.Discovery = hasDiscovery
+		l.c.assignNumbered(l.app("work"))
+		if got, shared := l.assignedNodes(), l.c.Report().Assignments; got != "n1 n2 n3" || shared != nil {
+			t.Errorf("%s: got %s and the shared assignments %v, want the order of the list and none", identifiers, got, shared)
+		}
 	}
 }
 
@@ -101,6 +132,9 @@ func TestUpgradeKeepsNodesOfRunningProcesses(t *testing.T) {
 		if l.c, err = Restore(l.now, l.c.cfg, saved); err != nil {
 			t.Fatal(err)
 		}
+		// A node that was upgraded a second earlier saw the processes elsewhere.
+		earlier := -int64((l.c.wallNow() - 1) * 1e6)
+		l.c.mergeAssignments([]NodeAssignment{assignmentOf(0, "@", "n1", 1, earlier), assignmentOf(1, "@", "n2", 1, earlier)})
 		l.c.assignNumbered(l.app("work"))
 		if got, want := l.assignedNodes(), "n2 n1 n3"; got != want || len(l.c.Report().Assignments) != 3 {
 			t.Errorf("after %s: got %s and shares %v, want %s", when, got, l.c.Report().Assignments, want)

@@ -164,8 +164,8 @@ type Core struct {
 	failingOver []*proc
 
 	records recordSet
-	// assignments holds what the cluster has assigned with @ and #.
-	assignments assignmentSet
+	// assignments holds the nodes that the cluster has assigned with @ and #. See assignments.go.
+	assignments map[process.Namespec]NodeAssignment
 	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
 	// modified.
 	rollingOut scope
@@ -186,7 +186,7 @@ type Core struct {
 func New(now time.Time, cfg Config) *Core {
 	cfg.Clock = cmp.Or(cfg.Clock, new(hlc.Clock))
 	c := &Core{cfg: cfg, now: now, start: now, byApp: map[string]*application{}, groupStops: map[string]time.Time{}}
-	c.assignments = assignmentSet{}
+	c.assignments = map[process.Namespec]NodeAssignment{}
 	c.initComponents()
 	for _, id := range cfg.Instances {
 		c.addNode(id)

@@ -8,8 +8,8 @@ import (
 )
 
 // A numbered process has @ or # in its identifiers rule. The processes of one program take their nodes in the order of
-// their indexes: # distributes them round-robin, and @ puts at most one on each node. As in Supvisors, an assignment is
-// final. It must therefore not depend on the order in which an update adds and removes the processes.
+// their indexes: # distributes them round-robin, and @ puts at most one on each node. As in Supvisors, a process
+// keeps its node. The result must therefore not depend on the order in which an update adds and removes processes.
 
 // numberedNodes returns the nodes for a rule with @ or #, in the order of assignment. Any node may compute the
 // assignment, so all must use the same order: that of the rule, else that of supvisors_list, else that of
@@ -52,28 +52,10 @@ func (c *Core) assignNumbered(app *application) {
 	indexes := app.indexesByProgram()
 	var assigned []*proc
 	for _, group := range groups {
-		c.applySharedNodes(group)
+		c.applyGroupAssignments(group)
 		assigned = append(assigned, c.assignGroup(group, indexes[group[0].info().Program])...)
 	}
 	c.publishAssignments(assigned, int64(c.wallNow()*1e6))
-}
-
-// applySharedNodes gives the unassigned processes of one program the nodes that the cluster has assigned to them. With
-// @, it skips a node that has gone to another process while this one did not exist.
-func (c *Core) applySharedNodes(procs []*proc) {
-	isTaken := map[*node]bool{}
-	for _, p := range procs {
-		isTaken[p.assigned] = true
-	}
-	for _, p := range procs {
-		if p.assigned != nil {
-			continue
-		}
-		if n := c.findSharedNode(p); n != nil && !(p.rules.Identifiers.At && isTaken[n]) {
-			c.setAssigned(p, n)
-			isTaken[n] = true
-		}
-	}
 }
 
 // assignGroup assigns the processes of one program, and returns those that got a node. indexes is that program's entry

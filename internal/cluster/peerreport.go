@@ -181,7 +181,7 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 	case d.Records != nil:
 		c.mergePeerRecords(n, d.Records)
 	case d.Assignments != nil:
-		c.mergeAssignments(d.Assignments)
+		c.handleNewAssignments(d.Assignments)
 	case d.Replicas != nil:
 		c.replicas.applyReplicaDelta(n, d.Replicas)
 	case d.Shutdown != nil:

@@ -353,7 +353,8 @@ type Report struct {
 	Drain         *Drain `json:"drain,omitempty"`
 	// Records is the desired state of the cluster, including the records that other nodes wrote.
 	Records []Record `json:"records,omitempty"`
-	// Assignments includes those that other nodes made. Releases up to 0.5 do not send them.
+	// Assignments lists the nodes of the processes with @ or #, whichever node assigned them. Releases up to 0.5 do not
+	// send it.
 	Assignments []NodeAssignment `json:"assignments,omitempty"`
 	// Replicas is nil if the node runs a release without replicas.
 	Replicas *ReplicaReport `json:"replicas,omitempty"`
@@ -399,7 +400,7 @@ type Delta struct {
 
 	// Records holds new records of the desired state. Earlier releases ignore them.
 	Records []Record `json:"records,omitempty"`
-	// Assignments holds those that the node has just made. Releases up to 0.5 ignore them.
+	// Assignments holds assignments that the peers may lack. Releases up to 0.5 ignore it.
 	Assignments []NodeAssignment `json:"assignments,omitempty"`
 	// Replicas holds changes of replicated programs and of settings. Earlier releases ignore them.
 	Replicas *ReplicaReport `json:"replicas,omitempty"`

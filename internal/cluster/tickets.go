@@ -231,7 +231,7 @@ func newTicket(p *proc, kind plan.Kind, cause Cause) *ticket {
 // issue records that a start is wanted. If the process has a ticket already, only one of the two stays; see plan.Kind.
 func (c *Core) issue(t *ticket) {
 	p := t.proc
-	// The node that @ or # assigns is final, so the assignment waits until the process is really wanted.
+	// A process keeps the node that @ or # assigns, so the assignment waits until the process is really wanted.
 	needsAssignment := p.assigned == nil && p.isNumbered()
 	if needsAssignment && (t.Kind > plan.Created || c.isDesired(p)) {
 		c.assignNumbered(p.app)
