@@ -143,3 +143,22 @@ func TestUpgradeKeepsNodesOfRunningProcesses(t *testing.T) {
 		saved = l.c.Save(l.now)
 	}
 }
+
+// After a change of the rule, a process may still run on the node that another one has received.
+func TestSecondProcessWithAtIsMisplaced(t *testing.T) {
+	l := newAssignmentLab(t, "@,n3,n2,n1")
+	l.c.assignNumbered(l.app("work"))
+	explain := func(name string) string {
+		l.step(Timer{})
+		v := l.c.View()
+		return v.ExplainMisplacement(v.Process(process.ParseNamespec(name)), v.Instance("n3"))
+	}
+	l.process("n3", "work:p_2", process.Starting, process.Running)
+	if got := explain("work:p_2"); got != "" {
+		t.Errorf("p_2 violates %s while it is alone on its node", got)
+	}
+	l.process("n3", "work:p_0", process.Starting, process.Running)
+	if first, second := explain("work:p_0"), explain("work:p_2"); first != "" || second != "identifiers" {
+		t.Errorf("p_0 violates %q and p_2 %q, want only identifiers for p_2", first, second)
+	}
+}

@@ -35,8 +35,9 @@ func (v *View) fitsRules(p *ProcessView, n *InstanceView) bool {
 func (v *View) ExplainMisplacement(p *ProcessView, n *InstanceView) string {
 	app := v.Application(p.Namespec.Group)
 	if app.Rules.Distribution == rules.AllInstances {
-		// Each node makes its own assignments for @ and #, so any node of the list may be the right one.
-		if ids := p.Rules.Identifiers; !ids.All && !v.namesNode(ids.Names, n) {
+		// The nodes may disagree on the assignments for @ and #, so any node of the list may be the right one.
+		ids := p.Rules.Identifiers
+		if isUnlisted := !ids.All && !v.namesNode(ids.Names, n); isUnlisted || ids.At && isSecondOnNode(app, p, n) {
 			return "identifiers"
 		}
 		return ""
@@ -48,6 +49,19 @@ func (v *View) ExplainMisplacement(p *ProcessView, n *InstanceView) string {
 		return "distribution"
 	}
 	return ""
+}
+
+// isSecondOnNode reports whether a process is assigned to another node than n, and shares n with a process of its
+// program. That can follow a change of the rule, which moves no running process.
+func isSecondOnNode(app *ApplicationView, p *ProcessView, n *InstanceView) bool {
+	own := p.At(n.Identifier)
+	if own == nil || len(p.Identifiers) == 0 || slices.Contains(p.Identifiers, n.Identifier) {
+		return false
+	}
+	return slices.ContainsFunc(app.Processes, func(other *ProcessView) bool {
+		isBeside := other.Namespec != p.Namespec && slices.Contains(other.Running, n.Identifier)
+		return isBeside && other.Rules.Identifiers.At && other.At(n.Identifier).Program == own.Program
+	})
 }
 
 // namesNode reports whether a resolved identifiers rule includes a node.
