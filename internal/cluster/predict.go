@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -146,6 +147,8 @@ func (c *Core) describePlacement(t *ticket, rejected rejections) PredictedStart 
 		switch {
 		case i >= 0:
 			choice.Reason = rejected[i].reason
+		case p.assigned != nil && !p.app.staysTogether() && n != p.assigned:
+			choice.Reason = fmt.Sprintf("the rule %s ties it to %s", p.rules.Identifiers, p.assigned.id.Nick)
 		case !slices.Contains(allowed, n):
 			choice.Reason = "the rules do not allow it"
 		}

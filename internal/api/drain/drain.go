@@ -336,6 +336,8 @@ func (d *drainer) locateMoved(ctx context.Context, t topology.Target, names []st
 			} else {
 				change.Node = nick(change.Node)
 			}
+		case p.StoppedByUser:
+			continue // A user has stopped it since the drain began.
 		default:
 			change.Reason = "it is " + p.Shown.String()
 			if p.Reason != "" {

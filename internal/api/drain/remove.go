@@ -23,6 +23,21 @@ func describeWaitingApps(v *cluster.View, nick string) (warnings []string) {
 	return warnings
 }
 
+// describeAssignedProcesses returns a warning for each process that should run, and that @ or # has assigned to a node
+// that is down. The cluster does not start it when that node is removed, because a replacement may be about to join.
+func describeAssignedProcesses(v *cluster.View, identifier string) (warnings []string) {
+	for _, app := range v.Applications {
+		for _, p := range app.Processes {
+			isNumbered := p.Rules.Identifiers.At || p.Rules.Identifiers.Hash
+			if isNumbered && p.Desired && len(p.Running) == 0 && slices.Contains(p.Identifiers, identifier) {
+				warnings = append(warnings, fmt.Sprintf("%s has lost its node, and stays down until a node joins "+
+					"or you run supervisorctl start %[1]s", p.Namespec))
+			}
+		}
+	}
+	return warnings
+}
+
 // warnOfLogins returns the warning for the clients of a removed node. A login string has a fixed list of nodes.
 func warnOfLogins(nick string) string {
 	return "logins that know only " + nick + ", as in CI or a backup job, no longer reach the cluster: " +
@@ -109,6 +124,7 @@ func (d *drainer) removeAbsentNode(ctx context.Context, t topology.Target, nick 
 		return failedChange(t, err)
 	}
 	warnings := append(d.deps.Membership.RemovalWarnings(nick, wasHolder), describeWaitingApps(view, nick)...)
+	warnings = append(warnings, describeAssignedProcesses(view, t.Identifier)...)
 	warnings = append(warnings, warnOfLogins(nick))
 	return ops.NodeChange{Node: t.Name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
 }

@@ -27,7 +27,9 @@ soon are 1 "work_0 n1 work_1 n2 work_2 n3" || wrong "at first: $(on 1 apps work)
 
 power_off 2
 soon sees 1 2 || untried "n2 is not lost"
-soon on 1 remove-node n2 >/dev/null || untried "n2 cannot be removed: $(on 1 remove-node n2)"
+remove() { said=$(on 3 remove-node n2); }
+soon remove || untried "n2 cannot be removed: $said"
+grep -q 'work:work_1 has lost its node' <<<"$said" || wrong "remove-node does not name the process that stays down: $said"
 host 4
 guarded 4
 said=$("$SUPERVISORD" join "$(string svj "$(on 1 join-token)")" -c "$d/4/s.conf" --yes 2>&1) || untried "$(last "$said" 2)"
