@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/api/topology"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -89,22 +90,25 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 			found[i].Problem = "on " + p.Node + ", " + p.Problem
 		}
 	}
-	found = append(found, describeUnanswered(targets, errs, found)...)
+	found = append(found, describeUnanswered(o.scheduler.View(), targets, errs, found)...)
 	slices.SortStableFunc(found, func(a, b ops.Problem) int { return cmp.Compare(problemRank(a), problemRank(b)) })
 	return found, ctx.Err()
 }
 
-// describeUnanswered returns a problem for each node that has not answered, unless the cluster or one of the known
-// problems already counts it as unreachable. errs has the result of the call for each target. An RPC fault counts as a
-// response.
-func describeUnanswered(targets []topology.Target, errs []error, known []ops.Problem) (found []ops.Problem) {
+// describeUnanswered returns a problem for each node that has not answered, unless it has announced a shutdown, or the
+// cluster or one of the known problems already counts it as unreachable. errs has the result of the call for each
+// target. An RPC fault counts as a response.
+func describeUnanswered(v *cluster.View, targets []topology.Target, errs []error, known []ops.Problem) (found []ops.Problem) {
 	for i, t := range targets {
+		if n := v.Instance(t.Identifier); errs[i] == nil || n != nil && (n.Shutdown != nil || n.DownReason.IsPlanned()) {
+			continue
+		}
 		_, isFault := errors.AsType[*rpc.Fault](errs[i])
 		saysUnreachable := func(p ops.Problem) bool {
 			isLost := p.Check == string(doctor.Lost) && p.Severity == string(doctor.Error) // A flapping node has a warning.
 			return p.Name == t.Name && (isLost || p.Check == string(doctor.Ports))
 		}
-		if errs[i] != nil && !isFault && t.Problem == "" && !slices.ContainsFunc(known, saysUnreachable) {
+		if !isFault && t.Problem == "" && !slices.ContainsFunc(known, saysUnreachable) {
 			found = append(found, listing.Problem(doctor.Unanswered(t.Name, errs[i])))
 		}
 	}

@@ -130,6 +130,9 @@ func (n *Node) sendSignedOnce(
 	}
 	if err := n.cfg.Gossip.Keyring.VerifyResponse(resp); err != nil {
 		resp.Body.Close()
+		if resp.StatusCode == http.StatusServiceUnavailable { // Verified does not sign this response.
+			return nil, errors.New("it is starting, shutting down or outside the cluster")
+		}
 		return nil, fmt.Errorf("%w (it responded with %s)", err, resp.Status)
 	}
 	return resp, nil
