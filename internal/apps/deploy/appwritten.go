@@ -248,12 +248,37 @@ func (a *apps) findFilesAtRisk(ctx context.Context, dir appdir.Dir) (found []doc
 		}
 		found = append(found, p)
 	}
+	if paths := survey.Paths(written.RunFiles, survey.WrittenSQLite); len(paths) > 0 && a.runsOnlyElsewhere(dir.Name) {
+		found = append(found, doctor.Problem{
+			Problem: fmt.Sprintf("the app %s runs on another node without %s (%s)",
+				dir.Name, survey.DescribeDatabases(paths), survey.RunFilesNote),
+			Impact:   "the app may lack what it has written there",
+			Hint:     leftDataHint,
+			Instance: "databases of run",
+		})
+	}
 	if err != nil && len(found) == 0 {
 		found = append(found, doctor.Problem{
 			Problem: err.Error(), Hint: "check the folder and its disk", Instance: "written files",
 		})
 	}
 	return found
+}
+
+// runsOnlyElsewhere reports whether the services of an app have replicas on other nodes, and none on this one.
+func (a *apps) runsOnlyElsewhere(app string) (hasReplica bool) {
+	for _, p := range a.scheduler.View().ProgramsOf(app) {
+		for _, r := range p.Replicas {
+			if r.Nick == "" || p.Options.IsJob {
+				continue
+			}
+			if r.Nick == a.local.NodeName {
+				return false
+			}
+			hasReplica = true
+		}
+	}
+	return hasReplica
 }
 
 func (a *apps) isKeptHereByFiles(app string) bool {

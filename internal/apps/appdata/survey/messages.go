@@ -35,6 +35,9 @@ func (s Survey) Explain(c Command, a Action) (messages []Message) {
 	return messages
 }
 
+// RunFilesNote says where the files in Survey.RunFiles come from.
+const RunFilesNote = "created or changed during supervisorctl run, by that command or by the app"
+
 func (s Survey) explainRunFiles(c Command) Message {
 	files := Describe(s.RunFiles)
 	m := Message{Place: InHome}
@@ -46,13 +49,13 @@ func (s Survey) explainRunFiles(c Command) Message {
 		m.Problem = fmt.Sprintf("the archive of %s lacks %s on %s", s.App, files, s.Node)
 		m.Remedy = "keep the files that the app needs in a shared path, and delete the others"
 	case c == Relocate:
-		m.Problem = "nodes: the app runs on other nodes without " + files
+		m.Problem = "nodes: the app would run on other nodes without " + files
 		m.Remedy = "copy the files that the app needs to its new node"
 	default:
 		m.Problem = fmt.Sprintf("%s leaves %s behind on %s", s.App, files, s.Node)
 		m.Remedy = "copy the files that the app needs to its new node"
 	}
-	m.Problem += " (created or changed during supervisorctl run, by that command or by the app)"
+	m.Problem += " (" + RunFilesNote + ")"
 	return m
 }
 

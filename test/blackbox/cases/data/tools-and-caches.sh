@@ -1,7 +1,7 @@
 #!/bin/bash
 # A stateless app has SQLite files: a disposable cache in shared, the output of prepare in shared and HOME, the history of a
 # shell that run has started, and a shipped file whose journal mode it sets. No command refuses, and the app fails over.
-# Only the drain warns, and only of the history, which the app could also have created while the shell was open.
+# Only the history gets a warning, and only when the app leaves it, because the app could have created it during run.
 # weight: 3
 # race
 . "$(dirname "$0")/../lib.bash"
@@ -39,6 +39,7 @@ now "doctor names a file that is no data" not doctor_names 1 written
 first=$(place)
 silently sv 1 drain "n$first"
 grep -q "leaves the SQLite database [^ ]*/history.sqlite behind on n$first " <<<"$said" || wrong "drain says: $said"
+await "doctor does not name the database that the app has left" doctor_names 1 history.sqlite
 home=$(place)
 blackout "$home"
 await "the app does not fail over" on web "n$(other "$first" "$home")"
