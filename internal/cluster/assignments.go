@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -163,5 +164,9 @@ func (c *Core) deriveAssignments() {
 	c.publishAssignments(kept, -int64(c.wallNow()*1e6))
 	for _, app := range c.apps {
 		c.applyAssignments(app)
+		// An earlier release may have put two processes with @ on one node. The second needs a node to move to.
+		if slices.ContainsFunc(kept, func(p *proc) bool { return p.app == app && p.assigned == nil }) {
+			c.assignNumbered(app)
+		}
 	}
 }

@@ -162,3 +162,20 @@ func TestSecondProcessWithAtIsMisplaced(t *testing.T) {
 		t.Errorf("p_0 violates %q and p_2 %q, want only identifiers for p_2", first, second)
 	}
 }
+
+func TestUpgradeSeparatesProcessesWithAt(t *testing.T) {
+	l := newAssignmentLab(t, "@")
+	l.process("n2", "work:p_0", process.Starting, process.Running)
+	l.process("n2", "work:p_1", process.Starting, process.Running)
+	saved := l.c.Save(l.now)
+	saved.Shared.Protocol = AssignmentsProtocol - 1
+	var err error
+	if l.c, err = Restore(l.now, l.c.cfg, saved); err != nil {
+		t.Fatal(err)
+	}
+	v := l.c.View()
+	rule := v.ExplainMisplacement(v.Process(process.ParseNamespec("work:p_1")), v.Instance("n2"))
+	if got, want := l.assignedNodes(), "n2 n1 n3"; got != want || rule != "identifiers" {
+		t.Errorf("got %s, and p_1 violates %q; want %s and identifiers", got, rule, want)
+	}
+}

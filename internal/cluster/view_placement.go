@@ -51,16 +51,16 @@ func (v *View) ExplainMisplacement(p *ProcessView, n *InstanceView) string {
 	return ""
 }
 
-// isSecondOnNode reports whether a process is assigned to another node than n, and shares n with a process of its
-// program. That can follow a change of the rule, which moves no running process.
+// isSecondOnNode reports whether a process shares the node n with a process of its program to which @ has assigned that
+// node. That can follow a change of the rule or of the nodes, which moves no running process.
 func isSecondOnNode(app *ApplicationView, p *ProcessView, n *InstanceView) bool {
 	own := p.At(n.Identifier)
-	if own == nil || len(p.Identifiers) == 0 || slices.Contains(p.Identifiers, n.Identifier) {
+	if own == nil || slices.Contains(p.Identifiers, n.Identifier) {
 		return false
 	}
 	return slices.ContainsFunc(app.Processes, func(other *ProcessView) bool {
-		isBeside := other.Namespec != p.Namespec && slices.Contains(other.Running, n.Identifier)
-		return isBeside && other.Rules.Identifiers.At && other.At(n.Identifier).Program == own.Program
+		ownsNode := other.Rules.Identifiers.At && slices.Contains(other.Identifiers, n.Identifier)
+		return ownsNode && slices.Contains(other.Running, n.Identifier) && other.At(n.Identifier).Program == own.Program
 	})
 }
 

@@ -29,9 +29,12 @@ func describeAssignedProcesses(v *cluster.View, identifier string) (warnings []s
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			isNumbered := p.Rules.Identifiers.At || p.Rules.Identifiers.Hash
-			if isNumbered && p.Desired && len(p.Running) == 0 && slices.Contains(p.Identifiers, identifier) {
-				warnings = append(warnings, fmt.Sprintf("%s has lost its node, and stays down until a node joins "+
-					"or you run supervisorctl start %[1]s", p.Namespec))
+			// If the rule has names, the local node may not know the assignment.
+			hasRunThere := len(p.Identifiers) == 0 && p.At(identifier) != nil && p.At(identifier).Start > 0
+			wasThere := hasRunThere || slices.Contains(p.Identifiers, identifier)
+			if isNumbered && wasThere && p.Desired && len(p.Running) == 0 {
+				warnings = append(warnings, fmt.Sprintf("%s has lost its node, and stays down until a node joins; "+
+					"if its rule allows one of the other nodes, run supervisorctl start %[1]s", p.Namespec))
 			}
 		}
 	}
