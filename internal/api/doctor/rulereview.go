@@ -155,6 +155,7 @@ func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFi
 		return nil
 	}
 	var reason, hint string
+	problem := fmt.Sprintf("can start %s nowhere", name)
 	switch allowed := r.allowedNodes(ids); {
 	case len(allowed) == 0:
 		reason = "match no node"
@@ -162,12 +163,14 @@ func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFi
 	case !slices.ContainsFunc(allowed, func(n inventoryNode) bool { return r.mayHave(n, name) }):
 		reason, hint = "allow no node that has the program", "correct the identifiers, or "+adviseCopy(allowed[0].Nick)
 	case ids.At && nodesNeeded > len(allowed):
+		// After the removal of a node, the process without a node may be another one of the program.
+		problem = fmt.Sprintf("cannot run all processes of the program of %s", name)
 		reason, hint = "have fewer nodes than the program has processes", "lower numprocs, or write # instead of @"
 	default:
 		return nil
 	}
 	f, _ := r.blameIdentifiers(name)
-	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because its identifiers (%s) %s", name, ids, reason)
+	f.Text = fmt.Sprintf("the cluster %s, because its identifiers (%s) %s", problem, ids, reason)
 	f.Hint = hint
 	return []RuleFinding{f}
 }

@@ -46,7 +46,7 @@ func TestIneffectiveRules(t *testing.T) {
 		"unknown node":        {web: on("n9"), want: "(n9) match no node"},
 		"node lacks program":  {web: on("n2"), want: "no node that has the program"},
 		"node lacks group":    {app: together + on("n2"), want: "no node that has all its programs"},
-		"too few nodes":       {web: on("@,n1"), want: "shop:web_1 nowhere", isCertain: true},
+		"too few nodes":       {web: on("@,n1"), want: "all processes of the program of shop:web_1", isCertain: true},
 		"shared node":         {web: on("#,n1")},
 		"full host":           {app: together, web: sequence + load("50")},
 		"overfull host":       {app: together, web: sequence + load("51"), want: "of 102", isCertain: true},

@@ -33,12 +33,20 @@ func describeAssignedProcesses(v *cluster.View, identifier string) (warnings []s
 			hasRunThere := len(p.Identifiers) == 0 && p.At(identifier) != nil && p.At(identifier).Start > 0
 			wasThere := hasRunThere || slices.Contains(p.Identifiers, identifier)
 			if isNumbered && wasThere && p.Desired && len(p.Running) == 0 {
-				warnings = append(warnings, fmt.Sprintf("%s has lost its node, and stays down until a node joins; "+
-					"if its rule allows one of the other nodes, run supervisorctl start %[1]s", p.Namespec))
+				warnings = append(warnings, fmt.Sprintf("%s has lost its node, and stays down until a node that its rule "+
+					"allows joins; %s", p.Namespec, adviseStart(p)))
 			}
 		}
 	}
 	return warnings
+}
+
+// adviseStart says how a process with @ or # gets one of the remaining nodes.
+func adviseStart(p *cluster.ProcessView) string {
+	if p.Rules.Identifiers.At {
+		return fmt.Sprintf("if an allowed node has no process of its program, run supervisorctl start %s", p.Namespec)
+	}
+	return fmt.Sprintf("to start it on a remaining node, run supervisorctl start %s", p.Namespec)
 }
 
 // warnOfLogins returns the warning for the clients of a removed node. A login string has a fixed list of nodes.
