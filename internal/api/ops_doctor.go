@@ -100,7 +100,9 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 // target. An RPC fault counts as a response.
 func describeUnanswered(v *cluster.View, targets []topology.Target, errs []error, known []ops.Problem) (found []ops.Problem) {
 	for i, t := range targets {
-		if n := v.Instance(t.Identifier); errs[i] == nil || n != nil && (n.Shutdown != nil || n.DownReason.IsPlanned()) {
+		n := v.Instance(t.Identifier)
+		isShuttingDown := n != nil && (n.Shutdown != nil || n.DownReason.IsPlanned())
+		if errs[i] == nil || isShuttingDown {
 			continue
 		}
 		_, isFault := errors.AsType[*rpc.Fault](errs[i])

@@ -59,8 +59,11 @@ func isSecondOnNode(app *ApplicationView, p *ProcessView, n *InstanceView) bool 
 		return false
 	}
 	return slices.ContainsFunc(app.Processes, func(other *ProcessView) bool {
-		ownsNode := other.Rules.Identifiers.At && slices.Contains(other.Identifiers, n.Identifier)
-		return ownsNode && slices.Contains(other.Running, n.Identifier) && other.At(n.Identifier).Program == own.Program
+		if !other.Rules.Identifiers.At || !slices.Contains(other.Identifiers, n.Identifier) {
+			return false
+		}
+		info := other.At(n.Identifier)
+		return info != nil && info.Program == own.Program && slices.Contains(other.Running, n.Identifier)
 	})
 }
 
