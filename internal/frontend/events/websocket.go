@@ -254,8 +254,9 @@ func (c *wsClient) pingLoop(done <-chan struct{}) {
 			return
 		case errors.Is(err, errNoPong):
 			c.logger.Debug("websocket client does not respond")
-			c.hub.leave(c.sub)
+			// The queue must stay open until the close frame is sent, or writeQueue could send a normal closure first.
 			c.close(websocket.StatusInternalError, "keepalive ping timeout")
+			c.hub.leave(c.sub)
 			return
 		}
 		// Any other error is caused by a blocked write, which has its own timeout.
