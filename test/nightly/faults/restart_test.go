@@ -27,6 +27,9 @@ func TestRestarts(t *testing.T) {
 	}
 	w.settled()
 	victim, others := w.nodes[2], w.nodes[:2]
+	for _, h := range others {
+		h.usage() // The daemon has more descriptors after its first measurement, so that one is no baseline.
+	}
 	before := [2]usage{others[0].usage(), others[1].usage()}
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
