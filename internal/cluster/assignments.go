@@ -9,8 +9,8 @@ import (
 
 // From a list of names, every node computes the same assignments for @ and # (see numbered.go). If the rule has no
 // names, and nodes can join and leave, the result depends on when it is computed. The node that assigns such a process
-// therefore tells the others, and a node that restarts learns the assignments from its peers. Assignments survive an
-// upgrade in place, but not a restart of all nodes.
+// therefore broadcasts the assignment, and a node that restarts receives the assignments in the Reports of its peers.
+// Assignments survive an upgrade in place, but not a restart of all nodes.
 
 // A NodeAssignment gives a node to a process that has @ or # as its identifiers rule.
 type NodeAssignment struct {
@@ -38,8 +38,8 @@ func (c *Core) sharesAssignments() bool {
 	return hasChangingNodes && c.self.availability.IsMember() && !c.state().isClosing()
 }
 
-// publishAssignments tells the peers the nodes that the local node has just given to some processes. It leaves out the
-// processes whose rule has names.
+// publishAssignments stores the new assignments of some processes and broadcasts them. It skips the processes whose
+// identifiers rule lists nodes by name.
 func (c *Core) publishAssignments(procs []*proc, clock int64) {
 	procs = matching(procs, func(p *proc) bool { return p.rules.Identifiers.All })
 	if len(procs) == 0 || !c.sharesAssignments() {
@@ -80,7 +80,8 @@ func (c *Core) mergeAssignments(list []NodeAssignment) (lacked []NodeAssignment)
 	return lacked
 }
 
-// handleNewAssignments merges the assignments that a peer has just made, and corrects those that lose.
+// handleNewAssignments merges the assignments that a peer has just made, and broadcasts the local ones that
+// supersede them.
 func (c *Core) handleNewAssignments(list []NodeAssignment) {
 	if lacked := c.mergeAssignments(list); len(lacked) > 0 {
 		c.share(Delta{Assignments: lacked})

@@ -28,6 +28,17 @@ func (l *lab) assignedNodes() string {
 	return strings.Join(nicks, " ")
 }
 
+// upgradeFrom saves and restores the Core, as if a release with the given protocol had saved it.
+func (l *lab) upgradeFrom(protocol int) {
+	l.t.Helper()
+	saved := l.c.Save(l.now)
+	saved.Shared.Protocol = protocol
+	var err error
+	if l.c, err = Restore(l.now, l.c.cfg, saved); err != nil {
+		l.t.Fatal(err)
+	}
+}
+
 func assignmentOf(index int, rule, nick string, generation int, clock int64) NodeAssignment {
 	name := process.Namespec{Group: "work", Process: fmt.Sprint("p_", index)}
 	return NodeAssignment{Name: name, Rule: rule, Node: nick, Generation: generation, Clock: clock}
@@ -125,22 +136,16 @@ func TestUpgradeKeepsNodesOfRunningProcesses(t *testing.T) {
 	l := newAssignmentLab(t, "@")
 	l.process("n2", "work:p_0", process.Starting, process.Running)
 	l.process("n1", "work:p_1", process.Starting, process.Running)
-	saved := l.c.Save(l.now)
-	saved.Shared.Protocol = AssignmentsProtocol - 1
-	for _, when := range []string{"the upgrade", "the next upgrade"} {
-		var err error
-		if l.c, err = Restore(l.now, l.c.cfg, saved); err != nil {
-			t.Fatal(err)
-		}
+	for _, protocol := range []int{AssignmentsProtocol - 1, AssignmentsProtocol} {
+		l.upgradeFrom(protocol)
 		// A node that was upgraded a second earlier saw the processes elsewhere.
 		earlier := -int64((l.c.wallNow() - 1) * 1e6)
 		l.c.mergeAssignments([]NodeAssignment{assignmentOf(0, "@", "n1", 1, earlier), assignmentOf(1, "@", "n2", 1, earlier)})
 		l.c.assignNumbered(l.app("work"))
 		if got, want := l.assignedNodes(), "n2 n1 n3"; got != want || len(l.c.Report().Assignments) != 3 {
-			t.Errorf("after %s: got %s and shares %v, want %s", when, got, l.c.Report().Assignments, want)
+			t.Errorf("from protocol %d: got %s and shares %v, want %s", protocol, got, l.c.Report().Assignments, want)
 		}
 		l.step(Timer{})
-		saved = l.c.Save(l.now)
 	}
 }
 
@@ -167,12 +172,7 @@ func TestUpgradeSeparatesProcessesWithAt(t *testing.T) {
 	l := newAssignmentLab(t, "@")
 	l.process("n2", "work:p_0", process.Starting, process.Running)
 	l.process("n2", "work:p_1", process.Starting, process.Running)
-	saved := l.c.Save(l.now)
-	saved.Shared.Protocol = AssignmentsProtocol - 1
-	var err error
-	if l.c, err = Restore(l.now, l.c.cfg, saved); err != nil {
-		t.Fatal(err)
-	}
+	l.upgradeFrom(AssignmentsProtocol - 1)
 	v := l.c.View()
 	rule := v.ExplainMisplacement(v.Process(process.ParseNamespec("work:p_1")), v.Instance("n2"))
 	if got, want := l.assignedNodes(), "n2 n1 n3"; got != want || rule != "identifiers" {

@@ -71,8 +71,8 @@ type Survey struct {
 	GuardsAllFiles bool      `json:"guards_all_files,omitempty"`
 	IsNeverSticky  bool      `json:"never_sticky,omitempty"`
 	Findings       []Finding `json:"findings,omitempty"`
-	// RunFiles has the files in HOME that have appeared or changed during a one-off command. Nothing shows whether that
-	// command or the app has written them, so they are never guarded. Findings does not include them.
+	// RunFiles has the files in HOME that have appeared or changed during a one-off command. Either that command or the app
+	// may have written them, so they cause warnings but no refusal. Findings does not include them.
 	RunFiles []Finding `json:"run_files,omitempty"`
 
 	// Node is the name of the node. HasOtherNodes is true if the app also runs on nodes that have their own data. The
