@@ -25,7 +25,8 @@ shared | node 2
 at 2 update
 soon names 1 astray || wrong "after the copy, doctor says: $(at 1 doctor)"
 kill -9 "$node2"
-is_lost() { at 1 doctor | grep -q '(lost)'; }
+# Until n1 counts n2 as lost, doctor only warns that n2 has not answered.
+is_lost() { at 1 doctor | grep -q '^error (lost)'; }
 soon is_lost || timed_out "n2 is not lost"
 names 1 '' || wrong "doctor blames the files of a lost node: $(at 1 doctor)"
 right "doctor names the programs that the other node lacks, until it has them"
