@@ -31,13 +31,17 @@ func (p *Part) RestoreData(
 		return none, err
 	}
 	defer end()
+	nodes, err := restoreSurvey{
+		restore: q,
+		view:    p.local.Scheduler.View,
+		survey:  func() map[string]status { return p.local.peers.survey(ctx, q.App, fullSurvey) },
+	}.run(ctx)
+	if err != nil {
+		return none, err
+	}
 	if err := checkMaster(p.local.Scheduler.View()); err != nil {
 		return none, err
 	}
-	if err := checkDataNodeLink(p.local.Scheduler.View(), q.App); err != nil {
-		return none, err
-	}
-	nodes := p.local.peers.survey(ctx, q.App, fullSurvey)
 	for _, s := range nodes {
 		if s.IsChanging {
 			return none, errBusy
@@ -49,12 +53,6 @@ func (p *Part) RestoreData(
 		borrowed := &borrowedReader{reader: archive}
 		defer borrowed.giveBack()
 		c.in = borrowed
-	}
-	isFromCopy := q.Source == ops.FromNewestCopy || q.Source == ops.FromOlderCopy
-	for _, nick := range listKeepingNodes(p.local.Scheduler.View()) {
-		if _, hasResponded := nodes[nick]; isFromCopy && !hasResponded {
-			return none, fmt.Errorf("%s does not respond, and may have a newer copy: try again in a moment", nick)
-		}
 	}
 	copies := listCopies(nodes)
 	if i := slices.Index([]string{ops.FromNewestCopy, ops.FromOlderCopy}, q.Source); i >= len(copies) {
@@ -75,15 +73,6 @@ func (p *Part) RestoreData(
 	}
 	r, err := p.local.peers.callForChange(ctx, node, c)
 	return r.Result, err
-}
-
-// checkDataNodeLink returns an error if an app's data node only seems to be lost, and still takes writes.
-func checkDataNodeLink(v *cluster.View, app string) error {
-	if node := v.DataPlacement(app).Node; isBehindCutLink(v, node) {
-		return fmt.Errorf("the data node %s is running, and only its link to %s is cut: repair that link, "+
-			"or run the command on the Master %s", node, v.Self.Nick, v.Master().Nick)
-	}
-	return nil
 }
 
 // A borrowedReader keeps the goroutine that forwards an archive from reading it after the request has ended.
