@@ -137,6 +137,16 @@ const (
 // IsDegraded reports whether the program has fewer RUNNING replicas than desired, or is a job that no node can run.
 func (p *ProgramView) IsDegraded() bool { return !p.DegradedSince.IsZero() }
 
+// Holders returns the nick of each replica's node. It leaves out the replicas that have no node.
+func (p *ProgramView) Holders() (nicks []string) {
+	for _, r := range p.Replicas {
+		if r.Nick != "" {
+			nicks = append(nicks, r.Nick)
+		}
+	}
+	return nicks
+}
+
 func (s *replicaScheduler) programViews() []*ProgramView {
 	if s.views == nil {
 		for _, p := range s.programs {

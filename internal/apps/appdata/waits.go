@@ -48,10 +48,8 @@ func listHolders(v *cluster.View, app string) (nicks []string) {
 	programs := v.ProgramsOf(app)
 	hasService := slices.ContainsFunc(programs, func(p *cluster.ProgramView) bool { return !p.Options.IsJob })
 	for _, p := range programs {
-		for _, r := range p.Replicas {
-			if r.Nick != "" && p.Options.IsJob != hasService {
-				nicks = append(nicks, r.Nick)
-			}
+		if p.Options.IsJob != hasService {
+			nicks = append(nicks, p.Holders()...)
 		}
 	}
 	slices.Sort(nicks)

@@ -266,19 +266,9 @@ func (a *apps) findFilesAtRisk(ctx context.Context, dir appdir.Dir) (found []doc
 }
 
 // runsOnlyElsewhere reports whether the services of an app have replicas on other nodes, and none on this one.
-func (a *apps) runsOnlyElsewhere(app string) (hasReplica bool) {
-	for _, p := range a.scheduler.View().ProgramsOf(app) {
-		for _, r := range p.Replicas {
-			if r.Nick == "" || p.Options.IsJob {
-				continue
-			}
-			if r.Nick == a.local.NodeName {
-				return false
-			}
-			hasReplica = true
-		}
-	}
-	return hasReplica
+func (a *apps) runsOnlyElsewhere(app string) bool {
+	holders := listServiceHolders(a.scheduler.View().ProgramsOf(app)...)
+	return len(holders) > 0 && !slices.Contains(holders, a.local.NodeName)
 }
 
 func (a *apps) isKeptHereByFiles(app string) bool {

@@ -180,14 +180,9 @@ func (d *driver) namesOf(node string) []string {
 
 // holdsReplica reports whether a node has a replica of an app, whether or not it runs.
 func (d *driver) holdsReplica(node, app string) bool {
-	for _, p := range d.deps.Scheduler.View().ProgramsOf(app) {
-		for _, replica := range p.Replicas {
-			if replica.Nick == node {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.deps.Scheduler.View().ProgramsOf(app), func(p *cluster.ProgramView) bool {
+		return slices.Contains(p.Holders(), node)
+	})
 }
 
 // parseForNode returns the sections that a node with the given names would read. A nodes option with a placeholder

@@ -102,22 +102,24 @@ func (d *driver) warnOfDataOnSickNodes(ctx context.Context, t *draftOrder) {
 // job has processes on every eligible node. If no service has a replica on a node, the result is the nodes on which the
 // app has written data.
 func (t *draftOrder) findDataUsers(p *cluster.ProgramView, programs []*cluster.ProgramView) []string {
-	holdersOf := func(p *cluster.ProgramView) (nodes []string) {
-		for _, r := range p.Replicas {
-			if r.Nick != "" && !p.Options.IsJob {
-				nodes = append(nodes, r.Nick)
-			}
-		}
-		return nodes
-	}
-	if slices.ContainsFunc(programs, func(p *cluster.ProgramView) bool { return len(holdersOf(p)) > 0 }) {
-		return holdersOf(p)
+	if len(listServiceHolders(programs...)) > 0 {
+		return listServiceHolders(p)
 	}
 	writers := t.findWriters()
 	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
 		left := t.preflights[node].Data.readLeft(t.Subject.Name())
 		return !slices.Contains(writers, node) && len(left.Findings) == 0 && len(left.RunFiles) == 0
 	})
+}
+
+// listServiceHolders returns the node of each replica of the programs that are not jobs.
+func listServiceHolders(programs ...*cluster.ProgramView) (nodes []string) {
+	for _, p := range programs {
+		if !p.Options.IsJob {
+			nodes = append(nodes, p.Holders()...)
+		}
+	}
+	return nodes
 }
 
 // movesAway reports whether a node loses a program that other nodes have afterwards, or loses all programs of the app.
