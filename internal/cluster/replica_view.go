@@ -137,7 +137,7 @@ const (
 // IsDegraded reports whether the program has fewer RUNNING replicas than desired, or is a job that no node can run.
 func (p *ProgramView) IsDegraded() bool { return !p.DegradedSince.IsZero() }
 
-// Holders returns the nick of each replica's node. It leaves out the replicas that have no node.
+// Holders returns the nicks of the nodes that hold the program's replicas. A nick appears once for each replica.
 func (p *ProgramView) Holders() (nicks []string) {
 	for _, r := range p.Replicas {
 		if r.Nick != "" {

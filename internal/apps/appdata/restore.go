@@ -32,9 +32,10 @@ func (p *Part) RestoreData(
 	}
 	defer end()
 	nodes, err := restoreSurvey{
-		restore: q,
-		view:    p.local.Scheduler.View,
-		survey:  func() map[string]status { return p.local.peers.survey(ctx, q.App, fullSurvey) },
+		dataNode:    p.local.Scheduler.View().DataPlacement(q.App).Node,
+		choosesCopy: q.Source == ops.FromNewestCopy || q.Source == ops.FromOlderCopy,
+		view:        p.local.Scheduler.View,
+		survey:      func() map[string]status { return p.local.peers.survey(ctx, q.App, fullSurvey) },
 	}.run(ctx)
 	if err != nil {
 		return none, err

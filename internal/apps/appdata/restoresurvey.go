@@ -3,64 +3,80 @@ package appdata
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
-// resurveyPause separates two surveys of the nodes for one restore.
+// resurveyPause is how long a restore waits before it surveys the nodes again.
 const resurveyPause = 500 * time.Millisecond
 
-// A restoreSurvey finds out which nodes can take part in a restore. A restore often follows the death of a node, which
-// the other nodes notice at different times. So the survey is repeated until each node has responded or counts as lost,
-// for at most fullSurvey.
+// A restoreSurvey decides whether the state of the nodes allows a restore.
 type restoreSurvey struct {
-	restore ops.DataRestore
-	view    func() *cluster.View
+	// dataNode is "" if the app is not sticky.
+	dataNode string
+	// choosesCopy is true if the restore picks one of the copies that the nodes report.
+	choosesCopy bool
+	view        func() *cluster.View
 	// survey returns the status of each node that responds, by nick.
 	survey func() map[string]status
 }
 
-// run returns the status of the nodes that have responded, or the reason to refuse the restore.
+// run surveys the nodes, and returns the status of those that responded. It returns an error if the restore must be
+// refused.
+//
+// A restore often follows the death of the data node, which the cluster takes a moment to notice. So if that node does
+// not respond, run waits until it counts as lost, or until the time fullSurvey has passed. If the node responds
+// meanwhile, the restore is refused, because it would replace data that the user probably believes to be gone.
 func (s restoreSurvey) run(ctx context.Context) (map[string]status, error) {
-	for deadline := time.Now().Add(fullSurvey); ; {
-		nodes := s.survey()
-		v := s.view() // The cluster may have lost a node during the survey.
-		silent, linkErr := findSilentNode(v, nodes), checkDataNodeLink(v, s.restore.App)
-		isUncertain := silent != "" || linkErr != nil
-		isFromCopy := s.restore.Source == ops.FromNewestCopy || s.restore.Source == ops.FromOlderCopy
-		switch {
-		case ctx.Err() != nil:
+	deadline := time.Now().Add(fullSurvey)
+	nodes := s.survey()
+	for slices.Contains(listSilentNodes(s.view(), nodes), s.dataNode) && time.Now().Before(deadline) {
+		if !wakeup.Sleep(ctx, resurveyPause) {
 			return nil, context.Cause(ctx)
-		case isUncertain && time.Now().Before(deadline):
-			wakeup.Sleep(ctx, resurveyPause)
-		case linkErr != nil:
-			return nil, linkErr
-		case silent != "" && isFromCopy:
-			return nil, fmt.Errorf("%s does not respond, and may have a newer copy: try again in a moment", silent)
-		default:
-			return nodes, nil
+		}
+		nodes = s.survey()
+		if _, isBack := nodes[s.dataNode]; isBack {
+			return nil, fmt.Errorf("the data node %s did not respond at first, but is running now: "+
+				"repeat the command if you still want to replace its data", s.dataNode)
 		}
 	}
-}
-
-// findSilentNode returns the nick of a node that counts as reachable but has no status in nodes, or "".
-func findSilentNode(v *cluster.View, nodes map[string]status) string {
-	for _, nick := range listKeepingNodes(v) {
-		if _, hasResponded := nodes[nick]; !hasResponded {
-			return nick
-		}
+	if err := s.checkUnsurveyedNodes(s.view(), nodes); err != nil {
+		return nil, err
 	}
-	return ""
+	return nodes, nil
 }
 
-// checkDataNodeLink returns an error if an app's data node only seems to be lost, and still takes writes.
-func checkDataNodeLink(v *cluster.View, app string) error {
-	if node := v.DataPlacement(app).Node; isBehindCutLink(v, node) {
-		return fmt.Errorf("the data node %s is running, and only its link to %s is cut: repair that link, "+
-			"or run the command on the Master %s", node, v.Self.Nick, v.Master().Nick)
+// checkUnsurveyedNodes returns an error if a node that is missing from nodes may still be running, and may have the live
+// data or a newer copy.
+func (s restoreSurvey) checkUnsurveyedNodes(v *cluster.View, nodes map[string]status) error {
+	if isBehindCutLink(v, s.dataNode) {
+		return fmt.Errorf("the data node %s is running, and %s", s.dataNode, describeCutLink(v))
+	}
+	if !s.choosesCopy {
+		return nil
+	}
+	if i := slices.IndexFunc(v.Instances, v.IsHidden); i >= 0 {
+		return fmt.Errorf("%s may have a newer copy, and %s", v.Instances[i].Nick, describeCutLink(v))
+	}
+	if silent := listSilentNodes(v, nodes); len(silent) > 0 {
+		return fmt.Errorf("%s does not respond, and may have a newer copy: try again in a moment", silent[0])
 	}
 	return nil
+}
+
+// listSilentNodes returns the nicks of the nodes that count as reachable, but are missing from nodes.
+func listSilentNodes(v *cluster.View, nodes map[string]status) []string {
+	return slices.DeleteFunc(listKeepingNodes(v), func(nick string) bool {
+		_, hasResponded := nodes[nick]
+		return hasResponded
+	})
+}
+
+// describeCutLink returns the end of a message about a node that the Master reaches, but the local node does not.
+func describeCutLink(v *cluster.View) string {
+	return fmt.Sprintf("only its link to %s is cut: repair that link, or run the command on the Master %s",
+		v.Self.Nick, v.Master().Nick)
 }

@@ -3,81 +3,109 @@ package appdata
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// surveyWithSilentPeer returns a survey on n1, whose peer n2 responds after respondsAfter, and counts as lost after
-// lostAfter.
-func surveyWithSilentPeer(source string, respondsAfter, lostAfter time.Duration) restoreSurvey {
-	begin := time.Now()
-	return restoreSurvey{
-		restore: ops.DataRestore{App: "shop", Source: source},
-		view: func() *cluster.View {
-			self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n1", Nick: "n1"}}
-			peer := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n2", Nick: "n2"}, KnowsDataMarks: true}
-			if time.Since(begin) < lostAfter {
-				peer.State = cluster.InstanceRunning
-			}
-			return &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, peer}}
-		},
-		survey: func() map[string]status {
-			if time.Since(begin) < respondsAfter {
-				return map[string]status{"n1": {}}
-			}
-			return map[string]status{"n1": {}, "n2": {}}
-		},
-	}
+// A troubledPeer describes the node "peer" in a cluster that also has the nodes "local" and "master". Its times count
+// from the start of the survey, and zero means never.
+type troubledPeer struct {
+	hasData, isBehindCutLink bool
+	respondsAfter, lostAfter time.Duration
 }
 
-func TestRestoreWaitsForSilentNode(t *testing.T) {
-	const soon, late = 3 * time.Second, time.Hour
+// newSurvey returns a survey that runs on the node "local".
+func (p troubledPeer) newSurvey(choosesCopy bool) restoreSurvey {
+	begin := time.Now()
+	hasPassed := func(d time.Duration) bool { return d > 0 && time.Since(begin) >= d }
+	s := restoreSurvey{dataNode: "master", choosesCopy: choosesCopy}
+	if p.hasData {
+		s.dataNode = "peer"
+	}
+	s.view = func() *cluster.View {
+		v := &cluster.View{}
+		for _, nick := range []string{"local", "master", "peer"} {
+			n := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}, KnowsDataMarks: true}
+			n.State, n.Modes.Master = cluster.InstanceRunning, "master"
+			v.Instances = append(v.Instances, n)
+		}
+		v.Self = v.Instance("local")
+		switch peer := v.Instance("peer"); {
+		case p.isBehindCutLink:
+			peer.State, peer.DownReason.Kind = cluster.InstanceStopped, cluster.IsUnresponsive
+			v.Master().Modes.Instances = map[string]cluster.InstanceState{"peer": cluster.InstanceRunning}
+		case hasPassed(p.lostAfter):
+			peer.State, peer.DownReason.Kind = cluster.InstanceStopped, cluster.WasLost
+		}
+		return v
+	}
+	s.survey = func() map[string]status {
+		nodes := map[string]status{"local": {}, "master": {}}
+		if hasPassed(p.respondsAfter) {
+			nodes["peer"] = status{}
+		}
+		return nodes
+	}
+	return s
+}
+
+func TestRestoreSurvey(t *testing.T) {
+	const soon = 3 * time.Second
 	for name, tt := range map[string]struct {
-		source                   string
-		respondsAfter, lostAfter time.Duration
-		wantWait                 time.Duration
-		wantNodes                []string
-		wantErr                  string
+		peer     troubledPeer
+		wantWait time.Duration
+		// These are parts of the refusals. They are empty if the restore is allowed.
+		wantForCopy, wantForArchive string
 	}{
-		"all respond":         {ops.FromNewestCopy, 0, late, 0, []string{"n1", "n2"}, ""},
-		"responds soon":       {ops.FromNewestCopy, soon, late, soon, []string{"n1", "n2"}, ""},
-		"lost soon":           {ops.FromNewestCopy, late, soon, soon, []string{"n1"}, ""},
-		"lost soon, archive":  {ops.FromArchive, late, soon, soon, []string{"n1"}, ""},
-		"stays silent":        {ops.FromOlderCopy, late, late, fullSurvey, nil, "n2 does not respond"},
-		"stays silent, empty": {ops.FromNothing, late, late, fullSurvey, []string{"n1"}, ""},
+		"data node is lost": {peer: troubledPeer{hasData: true, lostAfter: soon}, wantWait: soon},
+		"data node returns": {
+			peer:        troubledPeer{hasData: true, respondsAfter: soon},
+			wantWait:    soon,
+			wantForCopy: "is running now", wantForArchive: "is running now",
+		},
+		"data node stays silent": {
+			peer:        troubledPeer{hasData: true},
+			wantWait:    fullSurvey,
+			wantForCopy: "peer does not respond",
+		},
+		"data node is behind a cut link": {
+			peer:        troubledPeer{hasData: true, isBehindCutLink: true},
+			wantForCopy: "peer is running, and only its link", wantForArchive: "peer is running, and only its link",
+		},
+		"other node is silent": {wantForCopy: "peer does not respond"},
+		"other node is behind a cut link": {
+			peer:        troubledPeer{isBehindCutLink: true},
+			wantForCopy: "peer may have a newer copy, and only its link",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				begin := time.Now()
-				nodes, err := surveyWithSilentPeer(tt.source, tt.respondsAfter, tt.lostAfter).run(t.Context())
-				if (err == nil) != (tt.wantErr == "") || err != nil && !strings.Contains(err.Error(), tt.wantErr) {
-					t.Errorf("got the error %v, want %q", err, tt.wantErr)
-				}
-				if got := slices.Sorted(maps.Keys(nodes)); !slices.Equal(got, tt.wantNodes) {
-					t.Errorf("got the nodes %v, want %v", got, tt.wantNodes)
-				}
-				if waited := time.Since(begin); waited != tt.wantWait {
-					t.Errorf("waited for %v, want %v", waited, tt.wantWait)
+				for choosesCopy, want := range map[bool]string{true: tt.wantForCopy, false: tt.wantForArchive} {
+					begin := time.Now()
+					_, err := tt.peer.newSurvey(choosesCopy).run(t.Context())
+					if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+						t.Errorf("choosesCopy=%t: got the error %v, want %q", choosesCopy, err, want)
+					}
+					if waited := time.Since(begin); waited != tt.wantWait {
+						t.Errorf("choosesCopy=%t: waited for %v, want %v", choosesCopy, waited, tt.wantWait)
+					}
 				}
 			})
 		})
 	}
 }
 
-func TestRestoreStopsWaitingWhenCanceled(t *testing.T) {
+func TestRestoreSurveyEndsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err := surveyWithSilentPeer(ops.FromArchive, time.Hour, time.Hour).run(ctx)
+		_, err := troubledPeer{hasData: true}.newSurvey(false).run(ctx)
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got the error %v, want that of the context", err)
+			t.Errorf("got the error %v, want context.DeadlineExceeded", err)
 		}
 	})
 }

@@ -112,7 +112,7 @@ func (t *draftOrder) findDataUsers(p *cluster.ProgramView, programs []*cluster.P
 	})
 }
 
-// listServiceHolders returns the node of each replica of the programs that are not jobs.
+// listServiceHolders returns the nodes that hold the replicas of programs, ignoring jobs. A node may appear more than once.
 func listServiceHolders(programs ...*cluster.ProgramView) (nodes []string) {
 	for _, p := range programs {
 		if !p.Options.IsJob {

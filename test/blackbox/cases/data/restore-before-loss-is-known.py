@@ -2,7 +2,7 @@
 # A user restores an app's copy before the cluster has noticed what has become of the data node. If only one link to that
 # node is cut, the restore is refused, because the app still takes writes there. If the node has died, the restore succeeds.
 # needs: root ip unshare setpriv
-# weight: 5
+# weight: 3
 from hosts import cluster, need, right, switch, wait, whole, wrong
 from probes import app, live, picture
 from visits import cut_link, master
@@ -28,5 +28,5 @@ need(whole(*hosts), "the hosts do not meet again")
 home.kill()
 via.must("data restore shop --yes")
 if not any(probe.host != home.name for probe in live()):
-    wrong(f"the restore has ended with 0, but has left {picture()}")
+    wrong(f"the restore has ended with 0, but the app does not run on another node: {picture()}")
 right("a restore waits until the cluster knows whether the data node runs")
