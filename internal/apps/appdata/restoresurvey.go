@@ -27,9 +27,9 @@ type restoreSurvey struct {
 // run surveys the nodes, and returns the status of those that responded. It returns an error if the restore must be
 // refused.
 //
-// A restore often follows the death of the data node, which the cluster takes a moment to notice. So if that node does
-// not respond, run waits until it counts as lost, or until the time fullSurvey has passed. If the node responds
-// meanwhile, the restore is refused, because it would replace data that the user probably believes to be gone.
+// A restore often follows the death of the data node, which the cluster takes a moment to notice. So if the first
+// survey of that node fails, run waits for it to count as lost, but no longer than fullSurvey. If the node responds to a
+// later survey, the restore is refused, because it would replace data that the user probably believes to be gone.
 func (s restoreSurvey) run(ctx context.Context) (map[string]status, error) {
 	deadline := time.Now().Add(fullSurvey)
 	nodes := s.survey()
@@ -59,7 +59,7 @@ func (s restoreSurvey) checkUnsurveyedNodes(v *cluster.View, nodes map[string]st
 		return nil
 	}
 	if i := slices.IndexFunc(v.Instances, v.IsHidden); i >= 0 {
-		return fmt.Errorf("%s may have a newer copy, and %s", v.Instances[i].Nick, describeCutLink(v))
+		return fmt.Errorf("%s is running and may have a newer copy, and %s", v.Instances[i].Nick, describeCutLink(v))
 	}
 	if silent := listSilentNodes(v, nodes); len(silent) > 0 {
 		return fmt.Errorf("%s does not respond, and may have a newer copy: try again in a moment", silent[0])
@@ -75,7 +75,7 @@ func listSilentNodes(v *cluster.View, nodes map[string]status) []string {
 	})
 }
 
-// describeCutLink returns the end of a message about a node that the Master reaches, but the local node does not.
+// describeCutLink returns the explanation and the advice for a node that the Master can reach, but the local node cannot.
 func describeCutLink(v *cluster.View) string {
 	return fmt.Sprintf("only its link to %s is cut: repair that link, or run the command on the Master %s",
 		v.Self.Nick, v.Master().Nick)

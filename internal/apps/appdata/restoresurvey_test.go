@@ -79,7 +79,7 @@ func TestRestoreSurvey(t *testing.T) {
 		"other node is silent": {wantForCopy: "peer does not respond"},
 		"other node is behind a cut link": {
 			peer:        troubledPeer{isBehindCutLink: true},
-			wantForCopy: "peer may have a newer copy, and only its link",
+			wantForCopy: "may have a newer copy, and only its link",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
