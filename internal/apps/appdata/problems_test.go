@@ -10,18 +10,24 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
+// newRunningView returns the view of the node "local", in which it runs with the Master "master" and a third node.
+func newRunningView(third string) *cluster.View {
+	v := &cluster.View{}
+	for _, nick := range []string{"local", "master", third} {
+		n := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}, KnowsDataMarks: true}
+		n.State, n.Modes.Master = cluster.InstanceRunning, "master"
+		v.Instances = append(v.Instances, n)
+	}
+	v.Self = v.Instance("local")
+	return v
+}
+
 func TestCutLinkIsNoLossOfDataNode(t *testing.T) {
 	for seenByMaster, want := range map[cluster.InstanceState]bool{
 		cluster.InstanceRunning: true,
 		cluster.InstanceStopped: false,
 	} {
-		v := &cluster.View{}
-		for _, nick := range []string{"local", "master", "data"} {
-			n := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}}
-			n.State, n.Modes.Master = cluster.InstanceRunning, "master"
-			v.Instances = append(v.Instances, n)
-		}
-		v.Self = v.Instance("local")
+		v := newRunningView("data")
 		v.Instance("master").Modes.Instances = map[string]cluster.InstanceState{"data": seenByMaster}
 		v.Instance("data").State = cluster.InstanceStopped
 		v.Instance("data").DownReason.Kind = cluster.IsUnresponsive

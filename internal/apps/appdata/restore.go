@@ -31,9 +31,11 @@ func (p *Part) RestoreData(
 		return none, err
 	}
 	defer end()
+	// copyIndex is the position of the source in the result of listCopies, or -1 if the source is not such a copy.
+	copyIndex := slices.Index([]string{ops.FromNewestCopy, ops.FromOlderCopy}, q.Source)
 	nodes, err := restoreSurvey{
 		dataNode:    p.local.Scheduler.View().DataPlacement(q.App).Node,
-		choosesCopy: q.Source == ops.FromNewestCopy || q.Source == ops.FromOlderCopy,
+		choosesCopy: copyIndex >= 0,
 		view:        p.local.Scheduler.View,
 		survey:      func() map[string]status { return p.local.peers.survey(ctx, q.App, fullSurvey) },
 	}.run(ctx)
@@ -56,10 +58,10 @@ func (p *Part) RestoreData(
 		c.in = borrowed
 	}
 	copies := listCopies(nodes)
-	if i := slices.Index([]string{ops.FromNewestCopy, ops.FromOlderCopy}, q.Source); i >= len(copies) {
+	if copyIndex >= len(copies) {
 		return none, fmt.Errorf("no running node has such a copy of the data of %s: name an archive, or use --empty", q.App)
-	} else if i >= 0 {
-		c.Node, c.Copy = copies[i].Node, copies[i].Number
+	} else if copyIndex >= 0 {
+		c.Node, c.Copy = copies[copyIndex].Node, copies[copyIndex].Number
 	}
 	if q.Source == ops.FromState {
 		s, err := p.local.peers.findState(ctx, q.App, q.State)

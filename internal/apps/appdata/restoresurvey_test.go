@@ -27,13 +27,7 @@ func (p troubledPeer) newSurvey(choosesCopy bool) restoreSurvey {
 		s.dataNode = "peer"
 	}
 	s.view = func() *cluster.View {
-		v := &cluster.View{}
-		for _, nick := range []string{"local", "master", "peer"} {
-			n := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}, KnowsDataMarks: true}
-			n.State, n.Modes.Master = cluster.InstanceRunning, "master"
-			v.Instances = append(v.Instances, n)
-		}
-		v.Self = v.Instance("local")
+		v := newRunningView("peer")
 		switch peer := v.Instance("peer"); {
 		case p.isBehindCutLink:
 			peer.State, peer.DownReason.Kind = cluster.InstanceStopped, cluster.IsUnresponsive
