@@ -14,7 +14,7 @@ import (
 )
 
 // lastRelease is the commit of the latest release. Its golden files include those of all earlier releases.
-const lastRelease = "c0bfcd34"
+const lastRelease = "ac2bbf4d7"
 
 // repository is the top folder of the checkout.
 const repository = "../../.."
