@@ -6,7 +6,7 @@ MYPY ?= mypy
 SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
 ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
 TYPED_HARNESS = $(patsubst %,test/blackbox/harness/%.py,app_lifecycle app_requests children example_apps hosts link_lab link_table network on_call pairs probes recipe_page slow_links visits waiting)
-TYPED_NIGHTLY = test/nightly/nemesis/run $(wildcard $(patsubst %,test/nightly/%/*.py,ansible apps links nemesis steady))
+TYPED_NIGHTLY = test/nightly/nemesis/run $(wildcard $(patsubst %,test/nightly/%/*.py,ansible apps links nemesis nemesis/histories steady))
 SCRIPTS = $(wildcard .ci/* test/source/check-cases test/blackbox/cases/*.bash test/nightly/fuzz/run test/nightly/systemd/* test/nightly/windows/run test/nightly/windows/wine test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
 CASES = $(wildcard test/blackbox/cases/*/*.sh)
 

@@ -9,7 +9,7 @@ import socketserver
 import ssl
 import subprocess
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -34,21 +34,13 @@ class Site:
         self.hosts = [Host(number, disk_mb) for number in numbers]
         self.alerts: list[dict[str, Any]] = []  # the member "problem" of each event
         self.token = ""
-        port = _serve_webhook(self.alerts)
+        url = serve_webhook(lambda message: self.alerts.extend(event["problem"] for event in message["events"]))
         for host in self.hosts:
-            sections = f"[notify:ops]\nurl=http://{LAPTOP.address}:{port}/\ngather=2\n[dns_server]\n"
+            sections = f"[notify:ops]\nurl={url}\ngather=2\n[dns_server]\n"
             Path(host.disk, "lib/etc/conf.d/site.conf").write_text(sections)
 
     def form(self, timeouts: str = TIMEOUTS) -> None:
-        """Forms the cluster with `cluster init` and `join`."""
-        founder = self.hosts[0]
-        for host in self.hosts:
-            command = "cluster init" if host is founder else f"join {founder.token()}"
-            host.tool(f"{command} --yes").checked(f"{command} on {host}")
-            with open(f"{host.disk}/lib/etc/conf.d/supvisors-cluster.conf", "a") as conf:
-                conf.write(timeouts)
-            host.boot()
-        need(whole(*self.hosts), "the cluster does not form")
+        form_cluster(self.hosts, timeouts)
         self.token = self.create_token("on-call")
 
     def create_token(self, arguments: str) -> str:
@@ -60,20 +52,32 @@ class Site:
         return next(host for host in self.hosts if host.name in output or host.machine.address in output)
 
 
-def _serve_webhook(alerts: list[dict[str, Any]]) -> int:
-    """Starts a server that appends to alerts, and returns its port."""
+def form_cluster(hosts: list[Host], timeouts: str) -> None:
+    """Boots hosts, and forms a cluster with `cluster init` and `join`. All nodes get the options in timeouts."""
+    founder = hosts[0]
+    for host in hosts:
+        command = "cluster init" if host is founder else f"join {founder.token()}"
+        host.tool(f"{command} --yes").checked(f"{command} on {host}")
+        with open(f"{host.disk}/lib/etc/conf.d/supvisors-cluster.conf", "a") as conf:
+            conf.write(timeouts)
+        host.boot()
+    need(whole(*hosts), "the cluster does not form")
+
+
+def serve_webhook(receive: Callable[[dict[str, Any]], None]) -> str:
+    """Starts a server that passes each message to receive, and returns its URL."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self) -> None:
-            message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            alerts.extend(event["problem"] for event in message["events"])
+            receive(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
             self.send_response_only(204)
             self.end_headers()
 
     with inside(LAPTOP.space):
-        server = socketserver.TCPServer((LAPTOP.address, 0), Handler)
+        server = socketserver.ThreadingTCPServer((LAPTOP.address, 0), Handler)
+    server.daemon_threads = True  # A host that is cut off during a request must not block the others, or the exit.
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    return server.server_address[1]
+    return f"http://{LAPTOP.address}:{server.server_address[1]}/"
 
 
 @contextlib.contextmanager

@@ -1,0 +1,53 @@
+"""Decides whether a problem that doctor lists at rest is true, for sentence 4 of the oracle."""
+
+from .exceptions import Exempt
+from .journal import Problem, program_of
+from .rest import Rest
+from .script import HOSTS
+from .sets import MANAGED, STEPS, allowed_hosts
+from .wishes import DB, JOB
+
+# These checks say that a process is down or waits.
+GAP_CHECKS = ("fatal", "exited", "missing", "needs", "degraded", "placement", "unstable")
+# These checks say that a host cannot be reached, or what follows from that.
+ABSENCE_CHECKS = ("lost", "ports", "majority", "behind", "replicas", "services", "missed")
+
+
+def is_justified(problem: Problem, rest: Rest) -> bool:
+    journal, program = rest.journal, program_of(problem.name)
+    if problem.check in ABSENCE_CHECKS and len(rest.present) < len(HOSTS):
+        return True
+    if problem.check in GAP_CHECKS and _has_gap(program, rest):
+        return True
+    if problem.check in ("flapping", "unstable"):
+        has_failed = any(life.has_failed and life.program == program for life in rest.all_lives)
+        return has_failed and journal.allow(Exempt.FLAPPING_LASTS)
+    if problem.check == "lost":
+        losses = [each for each in journal.absences if each.host == problem.name and not each.is_planned]
+        return len(losses) >= 3 and journal.allow(Exempt.NODE_LOST_REPEATEDLY)
+    if problem.check == "missed":
+        return not rest.copies(JOB) and bool(journal.absences) and journal.allow(Exempt.MISSED_RUN_LASTS)
+    if problem.check in ("drained", "majority"):
+        return bool(rest.wishes.drained)
+    if problem.check == "replicas":
+        return len({life.host for life in rest.alive if life.program == "worker"}) == 1 and journal.allow(
+            Exempt.REPLICAS_SHARE_HOST
+        )
+    if problem.check == "rules":
+        return any(life.host not in allowed_hosts(life.program, journal.features) for life in rest.alive)
+    if problem.check == "conflict":
+        return any(len(rest.copies(unit)) > 1 for unit in rest.units())
+    if problem.check == "deploy":
+        return any(event.action == "apply" and event.status != 0 for event in journal.events)
+    return False
+
+
+def _has_gap(program: str, rest: Rest) -> bool:
+    """Reports whether a program, or the application of a step, lacks a process that may have been asked for."""
+    missing = {unit.program for unit in rest.possible_gaps()}
+    if program in ("shop", *STEPS):
+        missing = {program} if missing & set(MANAGED) else set()
+    # doctor rightly warns if the application runs without its required database, even if a user has stopped it.
+    runs_without_database = not rest.copies(DB) and any(life.program == "api" for life in rest.alive)
+    is_step_unavailable = program == "mount" and "n1" not in rest.present
+    return program in missing or (program in ("shop", "db") and runs_without_database) or is_step_unavailable

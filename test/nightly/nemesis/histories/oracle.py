@@ -1,0 +1,243 @@
+"""The ten sentences that judge a history. Each has one function, which yields its violations.
+
+Sentences 1 to 4 judge the site at rest. Sentences 6, 7 and 10 judge each event, and the others the whole history.
+"""
+
+import math
+import re
+from collections.abc import Iterator
+
+from .alerts import find_falsehood, is_planned
+from .complaints import is_justified
+from .exceptions import Exempt
+from .journal import PROCESS_VERBS, Event, Journal, Problem, program_of
+from .lives import Life
+from .outcome import Finding
+from .rest import Rest
+from .script import HOSTS
+from .sets import BROKEN, DEPENDENTS, JOB_PERIOD, MANAGED, STEPS, allowed_hosts, failure_strategy
+from .wishes import JOB, PLAIN, RUN, Wishes, unit_of
+
+EXIT_TIMED_OUT = 124
+
+
+def check_processes(rest: Rest) -> Iterator[Finding]:
+    """1. At rest, what was asked for runs once, in the applied version, on an allowed host, and what was stopped does not."""
+    journal, units = rest.journal, rest.units()
+    has_used_all = any(event.name == "all" and event.action != "stop" for event in journal.events)
+    for life in rest.services():
+        unit = unit_of(life)
+        if unit not in units:
+            yield Finding(1, f"a removed {life.program} runs", str(life))
+        elif RUN not in rest.wishes.states[unit]:
+            yield Finding(1, f"a stopped {life.program} runs", f"{life}, after {rest.wishes.last_commands.get(unit)}")
+        elif life.edition != rest.version.edition(life.program):
+            yield Finding(1, f"{life.program} has the wrong version", f"{life} has {life.edition}")
+        elif life.host not in allowed_hosts(life.program, journal.features):
+            if not (has_used_all and journal.allow(Exempt.ALL_BYPASSES_RULES)):
+                yield Finding(1, f"{life.program} runs on a forbidden host", str(life))
+    for unit in units:
+        copies = rest.copies(unit)
+        if len(copies) > 1 and not (unit in rest.wishes.may_conflict and journal.allow(Exempt.USER_STARTS_SECOND_COPY)):
+            yield Finding(1, f"{unit.program} runs twice", ", ".join(map(str, copies)))
+
+
+def check_gaps(rest: Rest, problems: list[Problem] | None) -> Iterator[Finding]:
+    """2. Only a stopped dependency or a drained or absent host excuses a gap, and doctor must name it.
+
+    If problems is None, only the first half is checked.
+    """
+    unavailable = rest.wishes.drained | (set(HOSTS) - set(rest.present))
+    for unit in rest.gaps():
+        if not rest.lacks_host(unit) and not rest.lacks_dependency(unit):
+            exception = rest.find_passing_exception(unit) or rest.find_lasting_exception(unit)
+            if exception is None:
+                yield Finding(2, f"{unit.program} is down", f"{unit} should run")
+                continue
+            rest.journal.allow(exception)
+        words = [unit.program, *unavailable]
+        if problems is not None and not any(problem.mentions(word) for problem in problems for word in words):
+            yield Finding(
+                2, f"doctor hides that {unit.program} is down", f"it lists {[each.text for each in problems]}"
+            )
+
+
+def check_collateral(rest: Rest, events: list[Event]) -> Iterator[Finding]:
+    """3. A command that fails or warns leaves open only what it named.
+
+    Wishes.record leaves only the named units open, so the sentences 1 and 2 hold for all others. This function adds that
+    the others have not even been interrupted.
+    """
+    if len(events) == 1 and events[0].status != 0 and len(rest.present) == len(HOSTS):
+        for life in find_disturbed(rest, events[0]):
+            yield Finding(3, f"a failed {events[0].action} disturbs {life.program}", f"{events[0]}: {life}")
+
+
+def check_reports(rest: Rest, problems: list[Problem], listed: dict[str, set[tuple[str, int]]]) -> Iterator[Finding]:
+    """4. If all is well, doctor is silent, and status agrees with the ledger."""
+    for problem in problems:
+        if not is_justified(problem, rest):
+            yield Finding(4, f"doctor falsely reports {problem.check}", f"{problem.name}: {problem.text}")
+    for host, running in listed.items():
+        recorded = {(life.name, life.pid) for life in rest.services() if life.host == host and unit_of(life) != JOB}
+        if running != recorded:
+            yield Finding(4, "status disagrees with the ledger", f"on {host}, they differ in {running ^ recorded}")
+
+
+def check_alerts(journal: Journal, lives: list[Life]) -> Iterator[Finding]:
+    """5. Every alert was true, and planned events raise none."""
+    for alert in journal.alerts:
+        subject = program_of(alert.key.partition("@")[0].partition("/")[2]) if alert.key.startswith("program/") else ""
+        if falsehood := find_falsehood(alert, subject, journal, lives):
+            kind = f"a false alert about {subject or alert.check}"
+            yield Finding(5, kind, f"{alert.sender} sends {alert.summary!r}, but {falsehood}")
+        elif is_planned(alert, subject, journal, lives):
+            yield Finding(5, f"planned work raises an alert about {subject or alert.check}", alert.summary)
+
+
+def check_status(event: Event, journal: Journal, wishes: Wishes) -> Iterator[Finding]:
+    """6. Status 0 means that the effect is there, and a sensible command on a calm site succeeds."""
+    if not journal.is_alone(event) or event.line.host not in journal.present_at(event.began):
+        return
+    command = f"{event.action} {event.line.words[1]}" if event.action == "apply" else event.line.verb
+    present = journal.present_at(event.ended)
+    after = [life for life in event.alive_after if life.host in present and life.program not in STEPS]
+    if event.status == 0:
+        if lack := find_missing_effect(event, after, wishes):
+            yield Finding(6, f"{command} ends with 0 without its effect", f"{event}: {lack}")
+        return
+    is_pinned_to_target = "pins" in journal.features and event.action == "drain" and event.name == "n1"
+    if is_pinned_to_target and journal.allow(Exempt.DRAIN_LEAVES_PINNED_PROGRAM):
+        return
+    # On a calm site everything runs, so a start is not sensible.
+    is_sensible = event.action != "start" and event.line.words[1:2] != ("broken",)
+    if event.action == "apply" and event.version is None:
+        is_sensible = bool(wishes.previous_versions)
+    if event.action in PROCESS_VERBS and not wishes.named_units(event):
+        is_sensible = False
+    if event.is_on_calm_site and is_sensible:
+        yield Finding(6, f"{command} fails on a calm site", f"{event}: {' '.join(event.output.split())[-300:]}")
+
+
+def find_missing_effect(event: Event, after: list[Life], wishes: Wishes) -> str:
+    """Describes what a successful command has not done, or returns the empty string."""
+    if event.action in PROCESS_VERBS:
+        for unit in sorted(wishes.named_units(event) - {JOB}):
+            copies = [life for life in after if unit_of(life) == unit]
+            if event.action == "stop" and any(life in event.alive_before for life in copies):
+                return f"{unit} still runs"
+            if event.action != "stop" and not copies:
+                return f"{unit} does not run"
+            if event.action == "restart" and all(life in event.alive_before for life in copies):
+                return f"{unit} has not been restarted"
+    elif event.action == "apply" and event.version:
+        for life in after:
+            if life.edition != event.version.edition(life.program):
+                return f"{life} has {life.edition}"
+        if event.is_on_calm_site and BROKEN in dict(event.version.edits).values():
+            return "the broken version is in use"
+    elif event.action == "scale" and event.is_on_calm_site:
+        count = sum(life.program == "worker" for life in after)
+        is_remembered = any(RUN not in states for unit, states in wishes.states.items() if unit.program == "worker")
+        if f"worker={count}" != event.name and not is_remembered:
+            return f"{count} workers run"
+    elif event.action == "drain":
+        for life in after:
+            if life.host == event.name and life.program not in PLAIN:
+                return f"{life} still runs"
+    return ""
+
+
+def check_neighbours(rest: Rest, events: list[Event]) -> Iterator[Finding]:
+    """7. On a calm site, a command disturbs no other process."""
+    if len(events) == 1 and events[0].is_on_calm_site and events[0].status == 0:
+        for life in find_disturbed(rest, events[0]):
+            yield Finding(7, f"{events[0].line.verb} disturbs {life.program}", f"{events[0]}: {life}")
+
+
+def find_disturbed(rest: Rest, event: Event) -> list[Life]:
+    """Returns the processes that a command has stopped, and the steps that it has run, although it did not name them."""
+    journal = rest.journal
+    if event.action in PROCESS_VERBS:
+        named = rest.wishes.named_units(event)
+        touched = [life for life in event.alive_before if unit_of(life) in named]
+        may_run_steps = event.action != "stop" and program_of(event.name) in ("shop", "all")
+    elif event.action == "apply" and event.line.words[1] in ("edit", "broken", "rename"):
+        target = event.version
+        assert target
+        touched = [
+            life
+            for life in event.alive_before
+            if life.edition != target.edition(life.program)
+            or (life.program == "billing" and life.name != f"{target.exclusive}_0")
+        ]
+        may_run_steps = False
+    elif event.action in ("drain", "undrain", "scale", "upgrade"):
+        moves = event.action == "drain"
+        touched = [
+            life
+            for life in event.alive_before
+            if (moves and life.host == event.name and life.program not in PLAIN)
+            or (event.action == "scale" and life.program == "worker")
+            or (event.action == "undrain" and life.host in rest.wishes.drained)
+        ]
+        may_run_steps = not event.is_on_calm_site
+    else:
+        return []
+    disturbed = [life for life in event.alive_before if life.ended < math.inf and life not in touched]
+    if not may_run_steps:
+        steps = [life for life in rest.all_lives if life.program in STEPS and life.began > event.began]
+        # A mount belongs to its host. Any other step may only be repeated with a warning that names it.
+        disturbed += [life for life in steps if life.program != "mount" and life.program not in event.output]
+    has_failed = any(
+        life.has_failed and life.program in MANAGED and life.ended > event.began for life in rest.all_lives
+    )
+    if has_failed and failure_strategy(journal.features) == "RESTART_APPLICATION":
+        journal.allow(Exempt.STRATEGY_RESTARTS_APPLICATION)
+        disturbed = [life for life in disturbed if life.program not in (*MANAGED, *STEPS)]
+    return [life for life in disturbed if not (life.program in DEPENDENTS and life.has_failed)]
+
+
+def check_once(journal: Journal, lives: list[Life], overlaps: list[str]) -> Iterator[Finding]:
+    """8. Exclusive programs never overlap, and jobs never run twice for one time."""
+    for overlap in overlaps:
+        yield Finding(8, f"{program_of(overlap.split()[0])} overlaps itself", overlap)
+    by_hand = [event for event in journal.events if event.action in ("start", "restart") and event.name == "backup"]
+    runs = [
+        life
+        for life in lives
+        if life.program == "backup" and not any(event.began <= life.began <= event.ended + 10 for event in by_hand)
+    ]
+    for first, second in zip(runs, runs[1:]):
+        is_on_time = first.began % JOB_PERIOD < 1  # A late run belongs to an earlier time.
+        if is_on_time and first.began // JOB_PERIOD == second.began // JOB_PERIOD:
+            yield Finding(8, "the job runs twice for one time", f"{first} and {second}")
+
+
+def find_advised_start(problem: Problem) -> str:
+    """Returns the command with which doctor advises to start something, or the empty string."""
+    found = re.search(
+        r"supervisorctl (start_(?:process|application) \w+ [\w:]+|start(?: --nodes \w+)? [\w:]+)", problem.advice
+    )
+    return found[1] if found else ""
+
+
+def check_advice(advised: list[tuple[Problem, Event]], before: Rest, after: Rest) -> Iterator[Finding]:
+    """9. doctor's advice works, and opens no other gap."""
+    running = {unit_of(life) for life in after.services()}
+    for problem, event in advised:
+        program = program_of(problem.name)
+        is_curable = after.version.edition(program) != BROKEN and program not in (*STEPS, "backup")
+        if is_curable and not any(unit.program == program for unit in running):
+            yield Finding(
+                9, f"the advice for {program} does not work", f"{event} ends with {event.status}: {event.output}"
+            )
+    for life in before.services():
+        if unit_of(life) not in running:
+            yield Finding(9, f"doctor's advice stops {life.program}", ", ".join(str(event) for _, event in advised))
+
+
+def check_hangs(event: Event) -> Iterator[Finding]:
+    """10. Nothing hangs."""
+    if event.status == EXIT_TIMED_OUT:
+        yield Finding(10, f"{event.line.verb} hangs", f"{event}: {' '.join(event.output.split())[-300:]}")

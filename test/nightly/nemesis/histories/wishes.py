@@ -1,0 +1,231 @@
+"""What the operator has asked for. A command whose result is unknown leaves several states possible."""
+
+from collections import defaultdict
+from typing import NamedTuple
+
+from .exceptions import Exempt
+from .journal import PROCESS_VERBS, Event, Journal, program_of
+from .lives import Life
+from .script import HOSTS
+from .sets import DEPENDENTS, MANAGED, STEPS, WORKERS, Version
+
+RUN, STOP = "run", "stop"
+PLAIN = ("agent", "proxy", "other")
+
+
+class Unit(NamedTuple):
+    """Something that should run once or not at all."""
+
+    program: str
+    instance: str = ""  # the host of a plain program, or the name of a replica's process
+
+    def __str__(self) -> str:
+        return f"{self.program} on {self.instance}" if self.program in PLAIN else self.instance or self.program
+
+
+JOB, DB, API = Unit("backup"), Unit("db"), Unit("api")
+
+
+def unit_of(life: Life) -> Unit:
+    if life.program in PLAIN:
+        return Unit(life.program, life.host)
+    return Unit(life.program, life.name if life.program in ("worker", "billing") else "")
+
+
+def units_of(version: Version, workers: int) -> list[Unit]:
+    if version.is_wrong_folder:
+        return [Unit("other", host) for host in HOSTS]
+    return [
+        *(Unit("agent", host) for host in HOSTS),
+        Unit("proxy", "n2"),
+        *(Unit("worker", f"worker_{number}") for number in range(workers)),
+        Unit("billing", f"{version.exclusive}_0"),
+        JOB,
+        DB,
+        API,
+    ]
+
+
+class Wishes:
+    def __init__(self, journal: Journal) -> None:
+        self.journal = journal
+        self.states: defaultdict[Unit, set[str]] = defaultdict(lambda: {RUN})
+        self.versions = {Version()}
+        self.previous_versions: set[Version] = set()  # `apply --back` returns to one of these.
+        self.known_versions = {Version()}
+        self.workers = {WORKERS}
+        self.drained: set[str] = set()
+        self.stopped_by_all: dict[Unit, Event] = {}  # the `stop all` that was the last command for a unit
+        self.last_commands: dict[Unit, Event] = {}
+        self.may_conflict: set[Unit] = set()
+
+    def all_units(self) -> set[Unit]:
+        return {unit for version in self.versions for unit in units_of(version, max(self.workers))}
+
+    def named_units(self, event: Event) -> set[Unit]:
+        """Returns the units on which a start, a stop or a restart acts. For `all`, these are the host's processes."""
+        units = self.all_units()
+        host, program = event.line.host, program_of(event.name)
+        if event.name == "all":
+            running = {unit_of(life) for life in event.alive_before if life.host == host}
+            return {unit for unit in units if unit in running or unit.instance == host}
+        if program == "shop":
+            return units & {DB, API}
+        if program in PLAIN:
+            return units & {Unit(program, host)}
+        if event.name.startswith("worker:worker_"):
+            return units & {Unit("worker", event.name.partition(":")[2])}
+        return {unit for unit in units if unit.program == program}
+
+    def record(self, event: Event) -> None:
+        """Notes the effect of an event that has ended. The events must come in the order of their beginning."""
+        if event.action in PROCESS_VERBS:
+            self._record_process_command(event)
+        elif event.action == "apply":
+            self._record_apply(event)
+        elif event.action == "scale":
+            self._record_scale(event)
+        elif event.action == "drain":
+            self.drained.add(event.name)
+        elif event.action == "undrain" and self._is_certain(event):
+            self.drained.discard(event.name)
+        elif event.action == "return":
+            self._record_return(event)
+        may_start_dependents = event.action != "stop" and (
+            event.action not in PROCESS_VERBS or program_of(event.name) in ("all", *DEPENDENTS)
+        )
+        if "depends" in self.journal.features and may_start_dependents:
+            self._also_allow(DB, RUN, Exempt.START_STARTS_DEPENDENCIES)
+
+    def _also_allow(self, unit: Unit, state: str, exception: Exempt) -> None:
+        if state not in self.states[unit]:
+            self.journal.allow(exception)
+            self.states[unit].add(state)
+
+    def _is_certain(self, event: Event) -> bool:
+        """Reports whether a command has succeeded for the whole cluster."""
+        was_cut_off = event.line.host not in self.journal.present_at(event.began)
+        return event.status == 0 and not (was_cut_off and self.journal.allow(Exempt.BOTH_SIDES_ACCEPT_COMMANDS))
+
+    def _record_process_command(self, event: Event) -> None:
+        state = STOP if event.action == "stop" else RUN
+        is_certain = self._is_certain(event)
+        named = self.named_units(event)
+        if event.name == "all":
+            named |= self._record_reach_of_all(event)
+        for unit in named:
+            possible = {state}
+            if not is_certain or self._is_contested(unit, event):
+                possible |= self.states[unit] | ({STOP} if event.action == "restart" else set())
+            self.states[unit] = possible
+            self.last_commands[unit] = event
+            self.stopped_by_all.pop(unit, None)
+            if event.name == "all" and possible == {STOP}:
+                self.stopped_by_all[unit] = event
+            if unit.program in MANAGED:
+                self._record_reach_of_managed_command(unit, event)
+
+    def _is_contested(self, unit: Unit, event: Event) -> bool:
+        """Reports whether an earlier command for the unit was still running, and may therefore have acted last."""
+        is_cluster_stop = event.action == "stop" and event.name != "all" and unit.program in MANAGED
+        for earlier in self.journal.events:
+            if earlier.began > event.began or not earlier.overlaps(event):
+                continue
+            if earlier.action in ("apply", "drain", "scale") and not is_cluster_stop:
+                return True
+            if earlier.action in PROCESS_VERBS and (earlier.name == "all" or unit in self.named_units(earlier)):
+                # The cluster carries out a command for an application, so a later stop cancels its starts. The client
+                # carries out other restarts, and sends their start after the stop.
+                is_cancelled = is_cluster_stop and earlier.name == "shop"
+                if not is_cancelled:
+                    return True
+        return False
+
+    def _record_reach_of_all(self, event: Event) -> set[Unit]:
+        """Returns the units that `all` certainly reaches although they do not run on its host."""
+        if event.action == "stop":
+            self.journal.allow(Exempt.ALL_REACHES_JOB)
+            return {JOB} & self.all_units()
+        stopped_here = {unit for unit, stop in self.stopped_by_all.items() if stop.line.host == event.line.host}
+        for unit in self.all_units() - stopped_here:
+            if unit.program not in PLAIN:
+                self.states[unit].add(RUN)  # The host may be the one that lists this stopped unit.
+        if event.action == "restart" and event.status != 0:
+            self.states[JOB].add(STOP)
+        return stopped_here & self.all_units()
+
+    def _record_reach_of_managed_command(self, unit: Unit, event: Event) -> None:
+        cuts = [each for each in self.journal.absences_during(event.began, event.began) if each.kind == "cut"]
+        if event.action != "stop":
+            if cuts or event.name == "all" and not self.journal.is_alone(event):
+                self.may_conflict.add(unit)
+            return
+        for cut in cuts:
+            ran_at_loss = any(
+                unit_of(life) == unit and life.host == cut.host and life.began < cut.began
+                for life in event.alive_before
+            )
+            # The cluster knows which node it has lost with the process, so the command must name that node. It cannot
+            # know of a copy that the other side has started since.
+            if not ran_at_loss or cut.host in event.output:
+                self._also_allow(unit, RUN, Exempt.STOP_MISSES_SILENT_NODE)
+        is_start_pending = not self.journal.is_alone(event) or not any(
+            life.program == "api" for life in event.alive_before
+        )
+        if unit == DB and is_start_pending:
+            self._also_allow(API, STOP, Exempt.CANCELLED_START_ENDS_SEQUENCE)
+
+    def _record_scale(self, event: Event) -> None:
+        count = int(event.name.partition("=")[2])
+        for number in range(min(self.workers), count):
+            self._also_allow(Unit("worker", f"worker_{number}"), RUN, Exempt.ADDED_PROGRAM_MAY_REMEMBER)
+        is_certain = self._is_certain(event) and self.journal.is_alone(event)
+        self.workers = {count} if is_certain else {count, *self.workers}
+
+    def _record_apply(self, event: Event) -> None:
+        targets = {event.version} if event.version else set(self.previous_versions)
+        self.known_versions |= targets
+        units_before = set.intersection(*(set(units_of(each, max(self.workers))) for each in self.versions))
+        is_contested = any(event.overlaps(other) and other.action == "apply" for other in self.journal.events)
+        if is_contested:
+            self.versions = set(self.known_versions)
+            self.previous_versions = set(self.known_versions)
+        elif self._is_certain(event) and targets:
+            self.previous_versions = set(self.versions if event.version else self.known_versions)
+            self.versions = targets
+        elif "withdrawn" not in event.output or not self.journal.is_alone(event):
+            self.previous_versions = set(self.known_versions)
+            self.versions = self.versions | targets
+        if any(version.is_wrong_folder for version in targets):
+            self.workers = {WORKERS, *self.workers}
+            units_before.clear()
+        for unit in self.all_units() - units_before:
+            self._also_allow(unit, RUN, Exempt.ADDED_PROGRAM_MAY_REMEMBER)
+            self.stopped_by_all.pop(unit, None)
+
+    def _record_return(self, event: Event) -> None:
+        host = event.line.host
+        absence = [each for each in self.journal.absences if each.host == host and each.began < event.began][-1]
+        if absence.kind == "cut":
+            return
+        restores_state = "restore-state" in self.journal.features
+        for unit in self.all_units():
+            if unit.program in PLAIN and unit.instance == host and not restores_state:
+                if self.states[unit] != {RUN}:
+                    self.journal.allow(Exempt.PLAIN_STOP_ENDS_WITH_DAEMON)
+                self.states[unit] = {RUN}
+                self.stopped_by_all.pop(unit, None)
+        if self.journal.fewest_present(absence.began, event.began) > 0:
+            return
+        for unit in (DB, API):
+            command = self.last_commands.get(unit)
+            if not restores_state:
+                self._also_allow(unit, RUN, Exempt.MANAGED_STOP_ENDS_WITH_CLUSTER)
+            elif command and self.journal.absences_during(command.began, command.ended):
+                self._also_allow(unit, RUN, Exempt.OUTDATED_NODE_BOOTS_ALONE)
+
+    def note_running(self, lives: list[Life]) -> None:
+        """Notes what runs on the whole site at rest. Only a later command may stop it, so its state is certain."""
+        for life in lives:
+            if life.program not in STEPS:
+                self.states[unit_of(life)] = {RUN}
