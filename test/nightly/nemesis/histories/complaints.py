@@ -49,5 +49,7 @@ def _has_gap(program: str, rest: Rest) -> bool:
         missing = {program} if missing & set(MANAGED) else set()
     # doctor rightly warns if the application runs without its required database, even if a user has stopped it.
     runs_without_database = not rest.copies(DB) and any(life.program == "api" for life in rest.alive)
-    is_step_unavailable = program == "mount" and "n1" not in rest.present
-    return program in missing or (program in ("shop", "db") and runs_without_database) or is_step_unavailable
+    if program in ("shop", "db") and runs_without_database:
+        return True
+    lives_on_absent_host = program == "proxy" and "n2" not in rest.present
+    return program in missing or lives_on_absent_host

@@ -1,20 +1,18 @@
-"""Notices an overloaded machine, on which nodes lose each other by themselves, so that a verdict would mean nothing."""
+"""Notices an overloaded machine, on which nodes lose each other by themselves, so that a verdict would mean nothing.
 
-import os
+Busy cores alone do no harm. What matters is how late a sleeping thread wakes, because the daemons' timers fare alike.
+"""
+
 import threading
 import time
 from collections import deque
-from pathlib import Path
 
 SAMPLE_PERIOD = 0.25
 # The nodes of a history lose each other after four seconds of silence, and a quarter of that is still safe.
 LONGEST_STALL = 1.0
-# The machine is also overloaded if so many tasks for each core want to run, on average over ten seconds.
-MOST_TASKS_PER_CORE = 6
-
-
-def count_runnable_tasks() -> int:
-    return int(Path("/proc/loadavg").read_text().split()[3].partition("/")[0])
+# The machine is also overloaded if this many samples in a row are late by so many seconds on average.
+WINDOW = 40
+LONGEST_MEAN_DELAY = 0.1
 
 
 class LoadWatch:
@@ -23,15 +21,12 @@ class LoadWatch:
         threading.Thread(target=self._watch, daemon=True).start()
 
     def _watch(self) -> None:
-        window = int(10 / SAMPLE_PERIOD)
-        samples = deque([0] * window, maxlen=window)
+        delays = deque([0.0] * WINDOW, maxlen=WINDOW)
         while not self.overload:
             before = time.monotonic()
             time.sleep(SAMPLE_PERIOD)
-            stall = time.monotonic() - before - SAMPLE_PERIOD
-            samples.append(count_runnable_tasks())
-            tasks_per_core = sum(samples) / window / (os.cpu_count() or 1)
-            if stall > LONGEST_STALL:
-                self.overload = f"the machine has stalled for {stall:.1f} s"
-            elif tasks_per_core > MOST_TASKS_PER_CORE:
-                self.overload = f"{tasks_per_core:.0f} tasks have competed for each core"
+            delays.append(time.monotonic() - before - SAMPLE_PERIOD)
+            if delays[-1] > LONGEST_STALL:
+                self.overload = f"the machine has stalled for {delays[-1]:.1f} s"
+            elif sum(delays) / WINDOW > LONGEST_MEAN_DELAY:
+                self.overload = f"timers have fired {sum(delays) / WINDOW:.2f} s late on average"

@@ -1,5 +1,6 @@
 """What the operator has asked for. A command whose result is unknown leaves several states possible."""
 
+import re
 from collections import defaultdict
 from typing import NamedTuple
 
@@ -144,8 +145,11 @@ class Wishes:
     def _record_reach_of_all(self, event: Event) -> set[Unit]:
         """Returns the units that `all` certainly reaches although they do not run on its host."""
         if event.action == "stop":
-            self.journal.allow(Exempt.ALL_REACHES_JOB)
-            return {JOB} & self.all_units()
+            # A host reaches the job only if it may run it, so the command has to say whether it has paused the job.
+            has_paused_job = "backup" in event.output and self.journal.allow(Exempt.ALL_REACHES_JOB)
+            if event.status != 0:
+                self.states[JOB].add(STOP)
+            return {JOB} if has_paused_job else set()
         stopped_here = {unit for unit, stop in self.stopped_by_all.items() if stop.line.host == event.line.host}
         for unit in self.all_units() - stopped_here:
             if unit.program not in PLAIN:
@@ -202,6 +206,8 @@ class Wishes:
         for unit in self.all_units() - units_before:
             self._also_allow(unit, RUN, Exempt.ADDED_PROGRAM_MAY_REMEMBER)
             self.stopped_by_all.pop(unit, None)
+        for host, program in re.findall(r"^(n\d): (\w+) is not started", event.output, re.MULTILINE):
+            self.states[Unit(program, host)].add(STOP)  # The command has warned of this program, as on a drained host.
 
     def _record_return(self, event: Event) -> None:
         host = event.line.host
