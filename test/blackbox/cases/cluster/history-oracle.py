@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+# The oracle of the nemesis' histories must accept a healthy site, and notice a planted fault for each of its ten sentences.
+# The manual must still state each of its exceptions, and a printed history must read back as the same history.
+import sys
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[4]
+sys.path.append(str(ROOT / "test/nightly/nemesis"))
+
+from histories import exceptions, generate, oracle, script  # noqa: E402
+from histories.journal import Absence, Alert, Event, Journal, Problem  # noqa: E402
+from histories.lives import Life  # noqa: E402
+from histories.outcome import Finding  # noqa: E402
+from histories.rest import Rest  # noqa: E402
+from histories.sets import WORKERS, Version  # noqa: E402
+from histories.wishes import Wishes  # noqa: E402
+
+HEALTHY = "agent@n1 agent@n2 agent@n3 proxy@n2 worker_0@n1 worker_1@n2 billing_0@n3 backup_0@n1 db@n1 api@n2"
+
+
+def site(processes: str = HEALTHY) -> Rest:
+    """Returns a site with pins, on which these processes have run since the time 0."""
+    journal = Journal(features=frozenset({"pins", "restart-process"}))
+    lives = []
+    for pid, (name, host) in enumerate(word.split("@") for word in processes.split()):
+        lives.append(Life(program=name.partition("_")[0], name=name, host=host, edition="v1", pid=pid, began=0))
+    return Rest(journal, Wishes(journal), list(script.HOSTS), list(lives), lives, Version(), WORKERS)
+
+
+def command(rest: Rest, text: str, status: int = 0, ends: str = "") -> Event:
+    """Enters a command on a calm site, which ends the processes of the program named in ends."""
+    event = Event(script.parse_line(text), began=100, ended=101, alive_before=list(rest.alive), status=status)
+    event.is_on_calm_site = True
+    for life in [life for life in rest.alive if life.program == ends]:
+        life.ended = 100.5
+        rest.alive.remove(life)
+    event.alive_after = list(rest.alive)
+    rest.journal.events.append(event)
+    rest.wishes.record(event)
+    return event
+
+
+def judge_alert(absence: Absence, sender: str, has_stopped: bool) -> list[Finding]:
+    rest = site()
+    rest.journal.absences.append(absence)
+    rest.journal.alerts.append(Alert(140, sender, "program/shop:db", "fatal", "shop:db is FATAL", since=105))
+    if has_stopped:
+        next(life for life in rest.all_lives if life.program == "db").ended = 100
+    return list(oracle.check_alerts(rest.journal, rest.all_lives))
+
+
+def expect(sentence: int | None, what: str, findings: Iterable[Finding]) -> None:
+    found = {finding.sentence for finding in findings}
+    if found != ({sentence} if sentence else set()):
+        print(f"wrong: {what} breaks the sentences {sorted(found)} instead of {sentence}")
+        sys.exit(1)
+
+
+def check_rests() -> None:
+    healthy = site()
+    expect(None, "a healthy site", [*oracle.check_processes(healthy), *oracle.check_gaps(healthy, [])])
+    expect(1, "a second api", oracle.check_processes(site(f"{HEALTHY} api@n3")))
+    expect(1, "a database beside its pin", oracle.check_processes(site(HEALTHY.replace("db@n1", "db@n2"))))
+    stopped = site()
+    command(stopped, "n3 stop shop:db")
+    expect(1, "a forgotten stop", oracle.check_processes(stopped))
+
+    gap = site(HEALTHY.replace(" api@n2", ""))
+    missing = Problem(check="missing", name="shop:api", text="it should run", advice="")
+    expect(2, "a gap that doctor names", oracle.check_gaps(gap, [missing]))
+    absent = replace(
+        site("agent@n2 agent@n3 proxy@n2 worker_0@n3 worker_1@n2 billing_0@n3 backup_0@n2 api@n2"), present=["n2", "n3"]
+    )
+    lost = Problem(check="lost", name="n1", text="it is lost", advice="")
+    expect(None, "the gap of an absent host", oracle.check_gaps(absent, [lost]))
+    expect(2, "a silent doctor", oracle.check_gaps(absent, []))
+    expect(4, "a false problem", oracle.check_reports(healthy, [missing], {}))
+    expect(4, "an empty status", oracle.check_reports(healthy, [], {"n1": set()}))
+    advice = command(gap, "n1 start shop:api")
+    expect(9, "useless advice", oracle.check_advice([(missing, advice)], gap, gap))
+
+
+def check_commands() -> None:
+    for sentence, status, check in ((3, 1, oracle.check_collateral), (7, 0, oracle.check_neighbours)):
+        rest = site()
+        expect(sentence, "a stop of another program", check(rest, [command(rest, "n1 stop worker", status, "api")]))
+        rest = site()
+        expect(None, "a stop of the named program", check(rest, [command(rest, "n1 stop worker", status, "worker")]))
+    for status, ends, sentence in ((0, "db", None), (0, "", 6), (1, "db", 6)):
+        rest = site()
+        event = command(rest, "n2 stop shop:db", status, ends)
+        expect(sentence, f"a stop with status {status}", oracle.check_status(event, rest.journal, rest.wishes))
+    expect(10, "a timeout", oracle.check_hangs(command(site(), "n1 restart shop", oracle.EXIT_TIMED_OUT)))
+
+
+def check_whole_histories() -> None:
+    expect(None, "an alert after a power cut", judge_alert(Absence("n1", "power-cut", 100), "n2", has_stopped=True))
+    expect(5, "an alert for a reboot", judge_alert(Absence("n1", "shutdown", 100), "n2", has_stopped=True))
+    expect(5, "an alert of a cut-off host", judge_alert(Absence("n3", "cut", 100, 135), "n3", has_stopped=False))
+    rest = site()
+    expect(8, "an overlap", oracle.check_once(rest.journal, [], ["billing2_0 began on n1"]))
+    twice = site("backup_0@n1 backup_0@n2")
+    expect(8, "a repeated run", oracle.check_once(twice.journal, twice.all_lives, []))
+
+
+check_rests()
+check_commands()
+check_whole_histories()
+for seed in range(300):
+    history = generate.add_upgrades(generate.generate(seed), seed)
+    assert script.parse(str(history)) == history, f"history {seed} does not read back"
+unstated = exceptions.find_unstated(ROOT / "docs")
+assert not unstated, f"the manual no longer states {unstated}"
+print("right: the oracle notices each planted fault, and the manual states its exceptions")
