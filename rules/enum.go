@@ -127,6 +127,36 @@ func ParsePartitionPolicy(s string) (PartitionPolicy, error) {
 	return parseEnum[PartitionPolicy]("partition policy", partitionPolicies, s)
 }
 
+// StepScope says where the success of a step counts. A step is a wait_exit program in a start sequence.
+type StepScope int
+
+// The step scopes. Rules files have no name for AutoScope, which applies if the element step_scope is absent.
+const (
+	AutoScope    StepScope = iota // The cluster infers the scope from the other rules.
+	ClusterScope                  // One success counts for all nodes, as for a migration.
+	HostScope                     // A success counts on its host until that node restarts, as for a mount.
+)
+
+// stepScopes lists the names of the scopes from ClusterScope on.
+var stepScopes = []string{"CLUSTER", "HOST"}
+
+// String returns the scope's name as used in rules files, or "" for AutoScope.
+func (s StepScope) String() string {
+	if s == AutoScope {
+		return ""
+	}
+	return nameOf(stepScopes, s-ClusterScope)
+}
+
+// ParseStepScope returns the scope with the given case-sensitive name.
+func ParseStepScope(s string) (StepScope, error) {
+	offset, err := parseEnum[StepScope]("step scope", stepScopes, s)
+	if err != nil {
+		return AutoScope, err
+	}
+	return ClusterScope + offset, nil
+}
+
 // Distribution selects whether the processes of an application may be spread over several nodes.
 type Distribution int
 

@@ -31,7 +31,8 @@ type Explanation struct {
 	ApplicationRules []Decision
 	// Program lists the matching program element and the models that it references. It is empty if no element
 	// matches.
-	Program      []Source
+	Program []Source
+	// ProgramRules includes step_scope only if an element sets it, because that rule has no default value.
 	ProgramRules []Decision
 	Notes        []string // Notes lists the adjustments that made the rules consistent.
 }
@@ -96,6 +97,8 @@ func (s *Set) explainProgram(e *Explanation, applicationName, processName string
 		}); i >= 0 {
 			d.Source = lastSetting(chain[i].settings, f.name).source(f.name)
 			d.By = e.Program[i].Name
+		} else if f.name == "step_scope" {
+			continue
 		} else if f.name == "stop_sequence" {
 			d.By = "as start_sequence"
 		} else if of := decisionOf(e.ApplicationRules, f.name); inheritedRules[f.name] && of.By != byDefault {

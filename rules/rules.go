@@ -63,4 +63,5 @@ type Program struct {
 	StartingFailure StartingFailureStrategy
 	RunningFailure  RunningFailureStrategy
 	Partition       PartitionPolicy
+	Scope           StepScope // Scope is AutoScope unless the program has WaitExit and a StartSequence.
 }

@@ -41,6 +41,7 @@ var programFields = []field[Program]{
 	newField("stop_sequence", parseSequence, func(p *Program) *int { return &p.StopSequence }),
 	newField("required", parseBoolean, func(p *Program) *bool { return &p.Required }),
 	newField("wait_exit", parseBoolean, func(p *Program) *bool { return &p.WaitExit }),
+	newField("step_scope", ParseStepScope, func(p *Program) *StepScope { return &p.Scope }),
 	newField("expected_loading", parseLoading, func(p *Program) *int { return &p.ExpectedLoad }),
 	newField("starting_failure_strategy", ParseStartingFailureStrategy,
 		func(p *Program) *StartingFailureStrategy { return &p.StartingFailure }),

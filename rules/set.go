@@ -177,7 +177,7 @@ func (s *Set) modelChain(elt *program) []*program {
 
 // normalize makes a program's rules consistent, as Supvisors does, and returns a message for each correction.
 // "#" and "@" require a program pattern, and "@" overrides "#". A program outside the start sequence cannot be
-// required. The stop_sequence defaults to the start_sequence.
+// required, and only a step has a scope. The stop_sequence defaults to the start_sequence.
 func (p *Program) normalize(byPattern bool) (changed []string) {
 	if (p.Identifiers.Hash || p.Identifiers.At) && !byPattern {
 		p.Identifiers = Identifiers{All: true}
@@ -190,6 +190,10 @@ func (p *Program) normalize(byPattern bool) (changed []string) {
 	if p.Required && p.StartSequence == 0 {
 		p.Required = false
 		changed = append(changed, "required needs a start_sequence: required is ignored")
+	}
+	if isStep := p.WaitExit && p.StartSequence > 0; p.Scope != AutoScope && !isStep {
+		p.Scope = AutoScope
+		changed = append(changed, "step_scope needs wait_exit and a start_sequence: step_scope is ignored")
 	}
 	if p.StopSequence < 0 {
 		p.StopSequence = p.StartSequence
