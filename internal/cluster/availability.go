@@ -147,7 +147,7 @@ func (c *Core) mergeLeft(m Modes) {
 
 // drainNodes moves managed processes off the Draining nodes, skipping applications that have a job. The stops
 // wait for update locks, and a stop that timed out is retried. A manual task finishes its run, or is only stopped if its
-// node has to become empty. Only the Master calls it.
+// node has to become empty. Only the Master calls it, and then runs the jobs.
 func (c *Core) drainNodes() {
 	if !slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.availability == Draining }) {
 		return
@@ -169,7 +169,6 @@ func (c *Core) drainNodes() {
 			}
 		}
 	}
-	c.runJobs()
 }
 
 // isMovable reports whether another node could run a process that is up on a Draining node. If the application

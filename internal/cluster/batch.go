@@ -8,8 +8,8 @@ import (
 )
 
 // Reconciling after an event visits all tickets and all nodes, and so do the readers of each new View.
-// Starting a large application produces thousands of events, as do the startup, ticks and deploys of a large
-// cluster. The Core applies such events immediately, but reconciles only once per batch.
+// Starting many processes produces thousands of events, as do the startup, ticks and deploys of a large cluster. The
+// Core applies such events immediately, but reconciles only once per batch.
 
 const (
 	// defaultBatchThreshold is the default for Config.BatchThreshold.
@@ -42,7 +42,7 @@ func (c *Core) batchEnd() time.Time {
 	return c.reconciledAt.Add(max(batchInterval, time.Duration(len(c.nodes))*perNode))
 }
 
-// isBatchable reports whether ev is a routine event of a large application or cluster. Failures are never
+// isBatchable reports whether ev is a routine event of a cluster with many processes or nodes. Failures are never
 // batched.
 func (c *Core) isBatchable(ev Event) bool {
 	switch ev := ev.(type) {
@@ -54,7 +54,7 @@ func (c *Core) isBatchable(ev Event) bool {
 		if ev.Order.Action.ConcernsReplica() {
 			return c.exceedsBatchThreshold(c.replicas.copyCount())
 		}
-		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.isLarge(ev.Order.Namespec.Group)
+		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.batchesChangesOf(ev.Order.Namespec.Group)
 	case PeerJoined:
 		return c.isRoutineHandshake(ev.Identity.Identifier, InstanceStopped)
 	case PeerReport:
@@ -101,11 +101,38 @@ func (r *ReplicaReport) isRoutine() bool {
 		r.AppSummary == nil && r.Ingress == nil && r.DataMarks == nil
 }
 
-// isProgress reports whether info is a normal start or stop transition in a large application.
+// isProgress reports whether info is a normal start or stop transition, and one of many.
 func (c *Core) isProgress(info *ProcessInfo) bool {
 	switch info.State {
 	case process.Starting, process.Running, process.Stopping, process.Stopped:
-		return c.isLarge(info.Group) || info.IsReplica && c.exceedsBatchThreshold(c.replicas.copyCount())
+		isOneOfManyCopies := info.IsReplica && c.exceedsBatchThreshold(c.replicas.copyCount())
+		return isOneOfManyCopies || c.batchesChangesOf(info.Group)
+	}
+	return false
+}
+
+// batchesChangesOf reports whether the starts and stops of an application are batched. They always are in a large
+// application. In a small one, they are batched only while a sequence of that application runs in a cluster with many
+// processes. A client that has started or stopped a single process thus finds the result in the next View.
+func (c *Core) batchesChangesOf(name string) bool {
+	app := c.byApp[name]
+	if app == nil {
+		return false
+	}
+	if c.isLarge(name) {
+		return true
+	}
+	return c.hasManyProcesses() && (app.startJob != nil || app.stopJob != nil || c.hasJobOnPeer(app))
+}
+
+// hasManyProcesses counts the processes of all applications, because each reconciliation visits all their tickets.
+func (c *Core) hasManyProcesses() bool {
+	count := 0
+	for _, app := range c.apps {
+		count += len(app.procs)
+		if c.exceedsBatchThreshold(count) {
+			return true
+		}
 	}
 	return false
 }

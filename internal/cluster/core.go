@@ -54,8 +54,8 @@ type Config struct {
 	WaitExitLimit time.Duration
 	// LockLimit is how long an automatic stop waits for an application's update lock. Zero means no timeout.
 	LockLimit time.Duration
-	// BatchThreshold is the number of processes in an application, or of node pairs in the cluster, above which
-	// routine events are batched. Zero selects the default of 400.
+	// BatchThreshold is the number of processes or node pairs in the cluster above which routine events are batched.
+	// Zero selects the default of 400.
 	BatchThreshold int
 	Rules          *rules.Set // Rules is nil if there is no rules file.
 	Processes      []ProcessInfo

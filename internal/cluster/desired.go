@@ -62,7 +62,10 @@ func (c *Core) isStoppedAsWhole(app *application) bool {
 
 func (p *proc) isJob() bool { return p.jobInfos > 0 }
 
-func (p *proc) isEnabledOn(n *node) bool { return p.infos[n] != nil && !p.infos[n].Disabled }
+func (p *proc) isEnabledOn(n *node) bool {
+	info := p.infos[n]
+	return info != nil && !info.Disabled
+}
 
 // isDisabled reports whether the program of a process is disabled on every node that the rules allow for it.
 func (c *Core) isDisabled(p *proc) bool {

@@ -270,6 +270,7 @@ func (c *Core) nextElection() State {
 // nextWorking handles the states DISTRIBUTION, OPERATION and CONCILIATION. The Master decides on the next
 // state, and the other nodes follow.
 func (c *Core) nextWorking(gone []*node) State {
+	hasLosses := len(gone) > 0 || len(c.lost) > 0
 	if c.election.isMasterAgreed() || c.keepsJobsInElection() {
 		c.loseJobs(gone)
 	}
@@ -293,7 +294,9 @@ func (c *Core) nextWorking(gone []*node) State {
 	if slices.ContainsFunc(c.runningNodes(), isFollowerAhead) {
 		c.election.startNewTerm() // A follower with a higher term would reject every order.
 	}
-	c.repairLosses()
+	if hasLosses { // A repair decides about all tickets again, which is costly during a mass start.
+		c.repairLosses()
+	}
 	switch state := c.state(); {
 	case state.isClosing():
 		return state

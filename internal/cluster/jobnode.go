@@ -88,6 +88,9 @@ func (p *ProcessView) IsJob() bool {
 // RunsOnSchedule reports whether the process runs at once only if a request names it. See
 // process.Spec.RunsOnSchedule.
 func (p *ProcessView) RunsOnSchedule() bool {
+	if p.isNoJob {
+		return false
+	}
 	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.runsOnSchedule() })
 }
 

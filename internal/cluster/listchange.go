@@ -1,5 +1,7 @@
 package cluster
 
+import "slices"
+
 // A ListChange describes a list as pieces of its previous value and new items. Its size depends on how much has
 // changed, and not on the length of the list. An empty ListChange describes an empty list.
 type ListChange[T comparable] []ListPiece[T]
@@ -75,19 +77,17 @@ func (c ListChange[T]) add(item T) ListChange[T] {
 // if the change refers to items that the list does not have.
 func (c ListChange[T]) applyTo(list *[]T) bool {
 	before := *list
-	var after []T
+	parts := make([][]T, 0, 2*len(c))
 	for _, piece := range c {
 		if piece.From < 0 || piece.Count < 0 || piece.Count > len(before)-piece.From {
 			return false
 		}
-		end := piece.From + piece.Count
-		if after == nil {
-			after = before[piece.From:end:end] // An unchanged list needs no copy.
-		} else {
-			after = append(after, before[piece.From:end]...)
-		}
-		after = append(after, piece.Added...)
+		parts = append(parts, before[piece.From:piece.From+piece.Count], piece.Added)
 	}
-	*list = after
+	if len(c) == 1 && len(c[0].Added) == 0 {
+		*list = slices.Clip(parts[0]) // A single piece of the old list needs no copy.
+	} else {
+		*list = slices.Concat(parts...)
+	}
 	return true
 }

@@ -37,7 +37,10 @@ func (c *Core) decide() []plan.Verdict {
 	for _, n := range c.nodes {
 		view := n.buildView()
 		if n == c.self {
-			view.Modes.Tickets = mapSlice(slices.Collect(c.starter.tickets()), (*ticket).publish)
+			view.Modes.Tickets = make([]SharedTicket, 0, len(c.sharedModes.Tickets))
+			for t := range c.starter.tickets() {
+				view.Modes.Tickets = append(view.Modes.Tickets, t.publish())
+			}
 			source.self = view
 		}
 		source.nodes = append(source.nodes, view)
@@ -105,9 +108,12 @@ func (s *planSource) assemble() *plan.Cluster {
 		}
 		return &input.Applications[i]
 	}
-	for _, t := range s.chooseTickets() {
-		app := find(t.Process.Group)
-		app.Tickets = append(app.Tickets, t)
+	for _, run := range splitByApplication(s.chooseTickets()) {
+		if app := find(run[0].Process.Group); app.Tickets == nil {
+			app.Tickets = run
+		} else {
+			app.Tickets = append(app.Tickets, run...)
+		}
 	}
 	for _, name := range s.awaitStrategy {
 		find(name).AwaitsStrategy = true
@@ -203,6 +209,20 @@ func (s *planSource) chooseTickets() []plan.Ticket {
 		}
 	}
 	return tickets
+}
+
+// splitByApplication returns the runs of adjacent tickets that belong to one application, without copying them. An
+// application has a single run unless several nodes hold its tickets. Appending to a run does not overwrite the next.
+func splitByApplication(tickets []plan.Ticket) (runs [][]plan.Ticket) {
+	for len(tickets) > 0 {
+		size := 1
+		for size < len(tickets) && tickets[size].Process.Group == tickets[0].Process.Group {
+			size++
+		}
+		runs = append(runs, tickets[:size:size])
+		tickets = tickets[size:]
+	}
+	return runs
 }
 
 func listTickets(n *InstanceView) (tickets []plan.Ticket) {

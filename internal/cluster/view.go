@@ -144,6 +144,8 @@ type ProcessView struct {
 	description *plan.Process
 	isDone      bool // isDone is true for a wait_exit program that has finished for the cluster.
 	runsOnce    bool // runsOnce is true for a manual task that no roll-out may start.
+	// isNoJob is true if no node has a schedule for the process. It saves RunsOnSchedule a visit of all nodes.
+	isNoJob bool
 
 	// index describes the nodes at the time when Infos was built. It is nil in a view that does not come from a Core.
 	index *nodeIndex
@@ -307,6 +309,7 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 		v.description = c.describeProcess(p)
 	}
 	v.isDone = c.isDone(p)
+	v.isNoJob = !p.isJob()
 	v.runsOnce = p.runsOnce()
 	v.IsManualTask = v.runsOnce && p.isManualTask()
 	switch ids := p.rules.Identifiers; {

@@ -325,11 +325,16 @@ func Prerequisites(section, key string) (needs []string) {
 	if options[key] == nil {
 		return nil
 	}
-	needs = slices.Clone(options[key].prerequisites)
-	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if slices.Contains(needs, options[name].canonicalName) {
+	direct := options[key].prerequisites
+	if len(direct) == 0 {
+		return nil
+	}
+	needs = slices.Clone(direct)
+	for name, option := range options {
+		if slices.Contains(direct, option.canonicalName) {
 			needs = append(needs, name)
 		}
 	}
+	slices.Sort(needs[len(direct):])
 	return needs
 }

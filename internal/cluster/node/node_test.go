@@ -353,7 +353,7 @@ func TestHealth(t *testing.T) {
 // TestOrdersAreCounted checks that an order counts as pending until it is delivered, unless the queue was full.
 func TestOrdersAreCounted(t *testing.T) {
 	n := &Node{inbox: newInbox()}
-	p := &orderSender{node: n, queue: make(chan cluster.Order, 2), done: make(chan struct{})}
+	p := &orderSender{node: n, queue: make(chan *cluster.Order, 2), done: make(chan struct{})}
 	var seen []int64
 	done := make(chan struct{})
 	p.deliverBatch = func(_ context.Context, orders []cluster.Order, onResult func(cluster.Order, error)) {

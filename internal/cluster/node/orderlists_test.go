@@ -63,7 +63,7 @@ func TestOrderList(t *testing.T) {
 // TestHeldOrders checks that a frozen node sets its unsent orders aside for the new binary.
 func TestHeldOrders(t *testing.T) {
 	n := &Node{inbox: newInbox()}
-	p := &orderSender{node: n, queue: make(chan cluster.Order, 2*maxOrders), done: make(chan struct{})}
+	p := &orderSender{node: n, queue: make(chan *cluster.Order, 2*maxOrders), done: make(chan struct{})}
 	carried := 0
 	p.deliverBatch = func(_ context.Context, orders []cluster.Order, onResult func(cluster.Order, error)) {
 		n.isHoldingOrders.Store(true)

@@ -28,7 +28,7 @@ const (
 // goroutine, so that the driver never waits.
 type orderSender struct {
 	node         *Node
-	queue        chan cluster.Order
+	queue        chan *cluster.Order // A queue of values would take over 1 MB for each peer.
 	deliverBatch deliverFunc
 	done         chan struct{} // done is closed when run has returned.
 }
@@ -66,7 +66,7 @@ func (n *Node) sendOrder(driverCtx context.Context, o cluster.Order) {
 func (n *Node) newOrderSender(identifier string, deliver deliverFunc) *orderSender {
 	p := &orderSender{
 		node:         n,
-		queue:        make(chan cluster.Order, orderQueue),
+		queue:        make(chan *cluster.Order, orderQueue),
 		deliverBatch: deliver,
 		done:         make(chan struct{}),
 	}
@@ -77,7 +77,7 @@ func (n *Node) newOrderSender(identifier string, deliver deliverFunc) *orderSend
 func (p *orderSender) send(o cluster.Order) {
 	p.node.pendingOrders.Add(1)
 	select {
-	case p.queue <- o:
+	case p.queue <- &o:
 	default:
 		p.node.pendingOrders.Add(-1)
 		p.fail(o, errors.New("too many requests are waiting for this instance"))
@@ -90,10 +90,10 @@ func (p *orderSender) run(ctx context.Context) {
 	defer close(p.done)
 	for o := range p.queue {
 		if p.node.isHoldingOrders.Load() {
-			p.node.holdOrder(o)
+			p.node.holdOrder(*o)
 			continue
 		}
-		p.deliver(ctx, p.collectBatch(o))
+		p.deliver(ctx, p.collectBatch(*o))
 	}
 }
 
@@ -106,7 +106,7 @@ func (p *orderSender) collectBatch(o cluster.Order) []cluster.Order {
 			if !open {
 				return orders
 			}
-			orders = append(orders, o)
+			orders = append(orders, *o)
 		default:
 			return orders
 		}
