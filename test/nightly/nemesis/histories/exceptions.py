@@ -46,6 +46,10 @@ class Exempt(Enum):
         DEPLOYS,
         "Both sides of a split accept commands, and the later command wins when they reconnect.",
     )
+    RUNNING_APPLICATION_IS_NOT_STARTED = (
+        "cluster/upgrades.md",
+        "the application is already running, even without its optional programs",
+    )
     UNTESTED_VERSION_PASSES = (DEPLOYS, "A roll-out does not test jobs, stopped or PENDING replicas")
 
     # These exceptions excuse a gap, a second copy or a forbidden host.

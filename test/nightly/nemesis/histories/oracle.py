@@ -169,6 +169,7 @@ def find_disturbed(rest: Rest, event: Event) -> list[Life]:
             life
             for life in event.alive_before
             if life.edition != target.edition(life.program)
+            or life.program == "other"  # The folder may follow a wrong one.
             or (life.program == "billing" and life.name != f"{target.exclusive}_0")
         ]
         may_run_steps = False
