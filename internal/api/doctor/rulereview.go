@@ -102,7 +102,10 @@ func (r *ruleReview) checkCommonNode() []RuleFinding {
 	mayRun := func(n inventoryNode) bool { return r.mayRunAll(n, allowed) }
 	f, _ := r.blameApplication("identifiers")
 	if r.mayAllowNewcomer(ids) || slices.ContainsFunc(allowed, mayRun) {
-		return r.checkSpelling(f, ids)
+		if written, meant := r.findMisspelling(ids); written != "" {
+			return describeMisspelling(f, ids, written, meant)
+		}
+		return nil
 	}
 	f.Text = fmt.Sprintf("the cluster can start %s nowhere, because it is %s and its identifiers (%s) "+
 		"allow no node that has all its programs", r.group.Name, r.app.Distribution, ids)
@@ -139,8 +142,7 @@ func (r *ruleReview) checkPrograms() (found []RuleFinding) {
 		}
 		own := append(r.checkNodes(spec.Namespec(), nodesNeeded[spec.Program]), r.checkIgnored(spec.Namespec())...)
 		if len(own) == 0 && !r.staysTogether() {
-			f, _ := r.blameIdentifiers(spec.Namespec())
-			own = r.checkSpelling(f, r.processes[spec.Name].Identifiers)
+			own = r.checkSpelling(spec.Namespec())
 		}
 		isReported[spec.Program] = len(own) > 0
 		found = append(found, own...)
@@ -175,17 +177,34 @@ func (r *ruleReview) checkNodes(name process.Namespec, nodesNeeded int) []RuleFi
 	return []RuleFinding{f}
 }
 
-// checkSpelling returns f with a text and a hint if an identifiers rule misspells a node, and nil otherwise. If the
-// rule also names valid nodes, the mistake would go unnoticed until a failover needs the misspelled node.
-func (r *ruleReview) checkSpelling(f RuleFinding, ids rules.Identifiers) []RuleFinding {
+// checkSpelling finds a misspelled node in the identifiers of a process. The search for the rule that has set them is
+// expensive, so it comes last.
+func (r *ruleReview) checkSpelling(name process.Namespec) []RuleFinding {
+	ids := r.processes[name.Process].Identifiers
+	written, meant := r.findMisspelling(ids)
+	if written == "" {
+		return nil
+	}
+	f, _ := r.blameIdentifiers(name)
+	return describeMisspelling(f, ids, written, meant)
+}
+
+// findMisspelling returns the first name of an identifiers rule that misspells a node, or "". If the rule also names
+// valid nodes, the mistake would go unnoticed until a failover needs the misspelled node.
+func (r *ruleReview) findMisspelling(ids rules.Identifiers) (written, meant string) {
 	for _, name := range ids.Names {
 		if meant := r.findMeantNode(name); meant != "" && !slices.Contains(ids.Names, meant) {
-			f.Text = fmt.Sprintf("its identifiers (%s) name %s, which is no node or stereotype of this cluster", ids, name)
-			f.Hint = "change the name to " + meant + ", or remove it"
-			return []RuleFinding{f}
+			return name, meant
 		}
 	}
-	return nil
+	return "", ""
+}
+
+// describeMisspelling returns f with the text and the hint for a result of findMisspelling.
+func describeMisspelling(f RuleFinding, ids rules.Identifiers, written, meant string) []RuleFinding {
+	f.Text = fmt.Sprintf("its identifiers (%s) name %s, which is no node or stereotype of this cluster", ids, written)
+	f.Hint = "change the name to " + meant + ", or remove it"
+	return []RuleFinding{f}
 }
 
 // checkIgnored finds an identifiers rule that has no effect with the application's distribution setting. The process
