@@ -65,6 +65,9 @@ type configReview struct {
 	maySeeSecrets bool
 }
 
+// A programProcess identifies a process within the configuration, in which a program may belong to several groups.
+type programProcess struct{ program, process string }
+
 // collectNotes takes the result of reading the files.
 func (r configReview) collectNotes(fresh *config.Config, err error) []ops.ConfigNote {
 	if err != nil {
@@ -78,15 +81,19 @@ func (r configReview) collectNotes(fresh *config.Config, err error) []ops.Config
 	// groups maps each group name to its selected processes. sections holds the possible names of the selected
 	// configuration sections.
 	groups, sections := map[string][]*process.Spec{}, map[string]bool{r.name: r.client.MayAccess(r.name)}
+	isSelected := map[programProcess]bool{}
 	for _, g := range slices.Concat(fresh.Groups, r.sup.Active()) {
 		for _, spec := range g.Specs {
-			if g.App == "" && r.selects(spec) {
+			key := programProcess{program: spec.Program, process: spec.Name}
+			selects := g.App == "" && r.selects(spec)
+			isSelected[key] = isSelected[key] || selects
+			if selects {
 				groups[g.Name] = append(groups[g.Name], spec)
 				sections[spec.Program] = true
 			}
 		}
 	}
-	for _, problem := range r.findMistakes(fresh, sections) {
+	for _, problem := range r.findMistakes(fresh, sections, isSelected) {
 		notes = append(notes, ops.ConfigNote{Text: problem.String()})
 	}
 	return slices.Compact(append(notes, r.findChanges(fresh, groups)...))
@@ -105,8 +112,11 @@ func programNamespec(spec *process.Spec) process.Namespec {
 	return process.Namespec{Group: spec.Group, Process: spec.Program}
 }
 
-// findMistakes returns the errors and warnings that "supvisors check" has for the sections with the given names.
-func (r configReview) findMistakes(fresh *config.Config, names map[string]bool) []config.Problem {
+// findMistakes returns the errors and warnings that "supvisors check" has for the sections with the given names. It
+// does not lint the processes for which isSelected holds false.
+func (r configReview) findMistakes(
+	fresh *config.Config, names map[string]bool, isSelected map[programProcess]bool,
+) []config.Problem {
 	// The kind of the section is ignored, because it may be the mistake, as in [programm:web].
 	isOtherSection := func(section string) bool {
 		_, name, hasName := strings.Cut(section, ":")
@@ -128,7 +138,12 @@ func (r configReview) findMistakes(fresh *config.Config, names map[string]bool) 
 	found := slices.Concat(errs, warnings)
 	sections := slices.DeleteFunc(slices.Clone(doc.Sections()), isOtherSection)
 	for _, section := range sections[:min(len(sections), maxLintedSections)] {
-		for _, f := range lint.CheckSection(doc, fresh.Here, machine, nil, section) {
+		_, program, _ := strings.Cut(section, ":")
+		isWanted := func(name string) bool {
+			selected, isKnown := isSelected[programProcess{program: program, process: name}]
+			return selected || !isKnown
+		}
+		for _, f := range lint.CheckProcesses(doc, fresh.Here, machine, section, isWanted) {
 			isSameOption := func(p config.Problem) bool { return p.Pos == f.Pos && p.Key == f.Key }
 			if f.Level >= slog.LevelWarn && !slices.ContainsFunc(found, isSameOption) {
 				found = append(found, f.Problem)

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
@@ -76,6 +77,26 @@ func CheckSection(doc *ini.Document, here string, m Machine, draft ini.Draft, se
 	return s.found
 }
 
+// CheckProcesses is like [CheckSection] for the processes whose process_name isWanted accepts. The checks know only the
+// first processes of a large program. If none of those is wanted, the first one stands in for its siblings.
+func CheckProcesses(doc *ini.Document, here string, m Machine, section string, isWanted func(string) bool) []Finding {
+	s := newSource(doc, here, m)
+	s.addPrograms()
+	all := slices.DeleteFunc(slices.Clone(s.programs), func(p *program) bool { return p.section.name != section })
+	wanted := slices.DeleteFunc(slices.Clone(all), func(p *program) bool {
+		name, isSet := p.option("process_name")
+		return isSet && !isWanted(name.Text)
+	})
+	if len(wanted) == 0 {
+		wanted = all[:min(len(all), 1)]
+	}
+	for _, p := range wanted {
+		p.runChecks()
+	}
+	s.section(section).checkIndentation()
+	return s.found
+}
+
 // CheckText returns findings that hold on any host. It serves files that are meant for other machines.
 func CheckText(doc *ini.Document, here string, m Machine) []Finding {
 	s := newSource(doc, here, m)
@@ -93,9 +114,13 @@ func (s *source) checkPrograms(wanted func(section string) bool) {
 	s.addPrograms()
 	for _, p := range s.programs {
 		if wanted(p.section.name) {
-			for _, check := range programChecks {
-				check(p)
-			}
+			p.runChecks()
 		}
+	}
+}
+
+func (p *program) runChecks() {
+	for _, check := range programChecks {
+		check(p)
 	}
 }

@@ -445,3 +445,18 @@ func TestFindingsOnce(t *testing.T) {
 		t.Errorf("more than a line: %q", got)
 	}
 }
+
+func TestCheckProcessesSkipsSiblings(t *testing.T) {
+	doc, err := ini.Parse(file, "[program:a]\ncommand=/bin/cat\nnumprocs=2\n"+
+		"process_name=a%(process_num)d\ndirectory=/srv/%(process_num)d")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Only /srv/1 exists. The first process stands in for one that the checks do not know.
+	for name, want := range map[string]int{"a0": 1, "a1": 0, "a500": 1} {
+		got := CheckProcesses(doc, "/etc", machine(nil), "program:a", func(other string) bool { return other == name })
+		if len(got) != want {
+			t.Errorf("%s: got %v, want %d findings", name, got, want)
+		}
+	}
+}
