@@ -143,8 +143,9 @@ var checkTable = []struct {
 			Check: Missing,
 			Meaning: "A managed process should run and does not, with no repair in progress. Or no node can run a " +
 				"job. The check also warns if an application runs without a `required` process, and if a start has " +
-				"waited for 30 s.",
-			Remedy: "Use `start_process`, bring back a node that may run it, or change its rules. If the start waits, " +
+				"waited for 30 s. If a failover waits for a step, it warns at once.",
+			Remedy: "Use `start_process`, bring back a node that may run it, or change its rules. After a failed step, " +
+				"follow the hint instead, because `start_process` would skip the step. If the start waits, " +
 				"ask `why` about the process that it waits for.",
 
 			rank:           rankMissing,

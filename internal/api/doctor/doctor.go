@@ -53,6 +53,8 @@ type Problem struct {
 
 	// IsNodeLost is true if a process counts as failed only because its node is lost.
 	IsNodeLost bool `json:"-" xmlrpc:"-"`
+	// IsBehindStep is true if a start of the affected process alone would pass a step. See [AdviseOnSteps].
+	IsBehindStep bool `json:"-" xmlrpc:"-"`
 	// IsDelayed is true if the problem is a run of a job that may still start.
 	IsDelayed bool `json:"is_delayed,omitempty" xmlrpc:"-"`
 	// IsLeaseLost is true if the last failure was the loss of a lease, and not a fault of the program.

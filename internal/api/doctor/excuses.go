@@ -76,7 +76,13 @@ func PendingRepairs(v *cluster.View, now time.Time) (found []Problem) {
 			}
 			// Another problem of the process, such as the loss of its node, does not say what the start waits for.
 			if m.Verdict.Act == plan.Wait && p.State.IsStopped() {
-				found = append(found, describeWait(m))
+				wait := describeWait(m)
+				wait.IsBehindStep = AdviseOnSteps(v, app, p) != ""
+				// A process that is listed as failed needs its explanation at once, because a step may take long.
+				if blocker := m.Verdict.Blocker; blocker != nil && blocker.IsStep && Failed(p.Shown, p.Expected) {
+					wait.Severity = Warning
+				}
+				found = append(found, wait)
 				continue
 			}
 			if len(ClusterProcess(v, app, p, now)) > 0 {
@@ -85,7 +91,9 @@ func PendingRepairs(v *cluster.View, now time.Time) (found []Problem) {
 			// Each node reports the waits for dependencies and for a majority itself.
 			isWaiting := func(at cluster.ProcessAt) bool { return at.Info.Awaited != "" || at.Info.BlockedBy != "" }
 			if !slices.ContainsFunc(p.Infos, isWaiting) {
-				found = append(found, excuse(Missing, p.Namespec, "it should run, but "+m.Reason))
+				repair := excuse(Missing, p.Namespec, "it should run, but "+m.Reason)
+				repair.IsBehindStep = AdviseOnSteps(v, app, p) != ""
+				found = append(found, repair)
 			}
 		}
 	}

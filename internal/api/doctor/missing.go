@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -24,13 +25,12 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 		return nil
 	}
 	name := p.Namespec.String()
-	hint := fmt.Sprintf("%s %s starts it; stop_process %[2]s records that it should stay down",
-		chooseStartCommand(app, p), name)
+	stepAdvice := AdviseOnSteps(v, app, p)
+	hint := cmp.Or(stepAdvice, fmt.Sprintf("%s %s starts it; stop_process %[2]s records that it should stay down",
+		chooseStartCommand(app, p), name))
 	switch m.Kind {
 	case cluster.MissingBlocked:
-		hint = "get the required process running first; if this one does not follow, " + hint
-	case cluster.MissingStep:
-		hint = m.Verdict.Remedy()
+		hint = cmp.Or(stepAdvice, "get the required process running first; if this one does not follow, "+hint)
 	case cluster.MissingFrozen:
 		hint = "bring the lost node back; if it is gone for good, " + hint
 	case cluster.MissingFailedEverywhere:
@@ -44,25 +44,9 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 		Check:    Missing,
 		Problem:  "it should run, but " + m.Reason,
 		Hint:     hint,
-	}}
-}
 
-// adviseOnStep changes the problems of a failed process that a step keeps from its host. Their usual advice is another
-// start, which the cluster would refuse.
-func adviseOnStep(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, found []Problem) {
-	m, _ := v.MissingProcess(app, p)
-	if m.Kind != cluster.MissingStep {
-		return
-	}
-	for i := range found {
-		if !isFailedState(found[i]) {
-			continue
-		}
-		found[i].Hint = m.Verdict.Remedy()
-		if p.Detail == "" { // The detail of a refused start already names the step.
-			found[i].Problem += "; " + m.Reason
-		}
-	}
+		IsBehindStep: stepAdvice != "",
+	}}
 }
 
 // requiredProblems reports an application that runs without a required process, which the cluster will not start. The
@@ -72,8 +56,9 @@ func requiredProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.
 		return nil
 	}
 	name := p.Namespec.String()
-	hint := fmt.Sprintf("%s %s starts it; stop_application %s stops the other processes",
-		chooseStartCommand(app, p), name, app.Name)
+	stepAdvice := AdviseOnSteps(v, app, p)
+	hint := cmp.Or(stepAdvice, chooseStartCommand(app, p)+" "+name+" starts it") +
+		"; stop_application " + app.Name + " stops the other processes"
 	if !slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
 		return !at.Info.Disabled && isNodeRunning(v, at.Identifier)
 	}) {
@@ -85,6 +70,8 @@ func requiredProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.
 		Check:    Missing,
 		Problem:  "this required process is stopped, so the application " + app.Name + " has a major failure",
 		Hint:     hint,
+
+		IsBehindStep: stepAdvice != "",
 	}}
 }
 

@@ -205,12 +205,13 @@ func stateProblems(
 	if len(found) == 0 { // Any other problem already says why the process does not run.
 		return append(missingProblems(v, app, p), requiredProblems(v, app, p)...)
 	}
-	adviseOnStep(v, app, p, found)
+	correctRetryHints(v, app, p, found)
 	return found
 }
 
-// NewFailure returns the problem that has begun with a change of a process on a running node, if there is one.
-func NewFailure(f cluster.Fact) (p Problem, isFailure bool) {
+// NewFailure returns the problem that has begun with a change of a process on a running node, if there is one. v is
+// the view that has the fact.
+func NewFailure(v *cluster.View, f cluster.Fact) (p Problem, isFailure bool) {
 	if f.Was == nil || f.Is == nil || f.State != cluster.InstanceRunning || f.Is.SpawnErrKind == process.SpawnErrNodeLost {
 		return p, false
 	}
@@ -218,6 +219,9 @@ func NewFailure(f cluster.Fact) (p Problem, isFailure bool) {
 	before, after := Process(toProcessInfo(f.Was), f.At), Process(info, f.At)
 	if len(after) == 0 || MayBeWarmingUp(after[0], info) || len(before) > 0 && before[0].Check == after[0].Check {
 		return p, false
+	}
+	if failed := v.Process(info.Namespec()); failed != nil {
+		correctRetryHints(v, v.Application(info.Group), failed, after)
 	}
 	p = after[0]
 	p.At, p.App, p.Since, p.Command = f.Node.Identifier, f.Is.Group, f.At, WhyCommand(p.Name)

@@ -137,6 +137,7 @@ func joinWaits(group []Problem) Problem {
 	p.Consequences = group[1:]
 	for _, other := range p.Consequences {
 		p.Processes = append(p.Processes, other.Name)
+		p.IsBehindStep = p.IsBehindStep || other.IsBehindStep
 	}
 	named := p.Processes[:min(len(p.Processes), maxNamedWaiters)]
 	p.Problem += "; the same wait holds up " + strings.Join(named, ", ")

@@ -154,6 +154,9 @@ func explainObstacle(view *cluster.View, p *cluster.ProcessView, options *cluste
 	if verdict.Act == plan.Wait && verdict.Reason != plan.AwaitsElection {
 		return reason
 	}
+	if verdict.Reason == plan.StepFailed {
+		reason.advice = doctor.AdviseOnSteps(view, view.Application(p.Namespec.Group), p)
+	}
 	if wait := explainClusterWait(view, options); wait.clause != "" {
 		return wait
 	}
@@ -174,7 +177,7 @@ func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
 	start := "supervisorctl start_process CONFIG " + p.Namespec.String() + " starts it now"
 	switch {
 	case verdict.Reason == plan.StoppedByUser:
-		return idleReason{clause: verdict.String(), advice: start}
+		return idleReason{clause: verdict.String(), advice: cmp.Or(doctor.AdviseOnSteps(view, app, p), start)}
 	case latest != nil:
 		return idleReason{clause: "it last ran on " + listing.NameNode(view, latest.Identifier)}
 	case verdict.Reason == plan.NotWanted && p.Rules.StartSequence <= 0:

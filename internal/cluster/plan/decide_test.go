@@ -126,7 +126,10 @@ func TestFailedTiedStepRefusesUsersStart(t *testing.T) {
 	w.want(t, db, starts)
 
 	mount.failed("n1")
-	w.want(t, db, outcome{Withdraw, StepFailed, mount})
+	remedy := w.want(t, db, outcome{Withdraw, StepFailed, mount}).Remedy()
+	if !strings.Contains(remedy, "start --nodes n1 shop:mount") || strings.Contains(remedy, "shop:db") {
+		t.Errorf("got the remedy %q, want a start of the step, and none that passes it", remedy)
+	}
 }
 
 func TestStartOutOfOrderObeysOnlyTiedSteps(t *testing.T) {

@@ -162,13 +162,17 @@ func describeWait(p *Process) string {
 }
 
 // Remedy returns what a user can do about a step that keeps the process from its host, and "" for other reasons.
+// Only a step that has succeeded before may be skipped: a second run, as of the restore of a backup, can destroy data.
 func (v Verdict) Remedy() string {
 	if v.Reason != StepLapsed && v.Reason != StepFailed {
 		return ""
 	}
-	return fmt.Sprintf("if the step is safe to repeat, run supervisorctl start --nodes %s %s and then start the "+
-		"program; supervisorctl start --nodes %s %s starts it without the step",
-		cmp.Or(v.StepNode, v.Node).Nick, v.Blocker.Name, v.Node.Nick, v.Process.Name)
+	remedy := fmt.Sprintf("if the step is safe to repeat, run supervisorctl start --nodes %s %s and then start the program",
+		cmp.Or(v.StepNode, v.Node).Nick, v.Blocker.Name)
+	if v.Reason == StepFailed {
+		return remedy + " once the step has succeeded"
+	}
+	return fmt.Sprintf("%s; supervisorctl start --nodes %s %s starts it without the step", remedy, v.Node.Nick, v.Process.Name)
 }
 
 func withdraw(reason Reason) Verdict { return Verdict{Act: Withdraw, Reason: reason} }

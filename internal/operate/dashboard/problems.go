@@ -43,6 +43,8 @@ type ProblemRow struct {
 	Quoted    int         `json:"quoted"` // the number of leading lines of Evidence that quote a failed roll-out
 	Change    *LastChange `json:"change"` // null if no change is related
 	Command   string      `json:"command"`
+	// IsBehindStep is true if a start of the affected processes alone would pass a step.
+	IsBehindStep bool `json:"behind_step"`
 
 	// Origin and RequiresLogin are the fields of [doctor.Origin].
 	Origin        string `json:"origin"`
@@ -86,6 +88,7 @@ func newProblemRow(p doctor.Problem) ProblemRow {
 		Quoted:    p.QuotedLines,
 		Command:   p.Command,
 
+		IsBehindStep:  p.IsBehindStep,
 		Origin:        p.Origin.Node,
 		RequiresLogin: p.Origin.RequiresLogin,
 	}

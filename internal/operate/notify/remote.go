@@ -31,7 +31,7 @@ func (r *remoteFailures) read(v *cluster.View, section config.Notify) {
 		if f.Kind != cluster.ProcessChanged || f.Node.Identifier == v.Self.Identifier {
 			continue
 		}
-		p, isFailure := doctor.NewFailure(f)
+		p, isFailure := doctor.NewFailure(v, f)
 		if isFailure && (slices.Contains(section.When, string(p.Check)) || f.Is.Job && p.Check == doctor.Exited) {
 			r.pending = append(r.pending, p)
 		}

@@ -22,6 +22,9 @@ const actionsByCheck = {
 };
 const actionStyles = { start: ['Start', 'start'], stop: ['Stop', 'stop'], restart: ['Restart', 'redo'] };
 
+/** actionsOf returns the actions that repair a problem. No start may pass a step. @param {Doc.ProblemRow} w */
+const actionsOf = (w) => (actionsByCheck[w.check] || []).filter((action) => action !== 'start' || !w.behind_step);
+
 /** affectedCopies returns the processes on which the buttons of a problem act. @type {(w: Doc.ProblemRow) => Affected[]} */
 function affectedCopies(w) {
   const isSick = (/** @type {Doc.Copy} */ c) => isFailedCopy(c) || (isUp(c.state) && copyDisplayState(c) !== 'RUNNING');
@@ -56,7 +59,7 @@ function RemedyButton({ action, affected }) {
 function ProcessTools({ w, affected }) {
   const [{ p, c }] = affected;
   const hasLog = isServing(findNode(c.node)) && (c.stdout || c.stderr);
-  return html`${actionsByCheck[w.check]?.map((action) =>
+  return html`${actionsOf(w).map((action) =>
       html`<${RemedyButton} key=${action} action=${action} affected=${affected} />`)}
     ${hasLog && html`<a class="b" data-do="log" href=${processPath(p.name, { tab: 'log', node: c.node })}>
       <${Icon} name="log" />Log</a>`}
@@ -105,7 +108,9 @@ export function ProblemCard({ w, deployments, isBare, isHeaded }) {
   const nodes = w.node && w.name ? [w.node] : [...new Set(affected.map(({ c }) => c.node))].sort();
   const node = !w.app && findNode(w.name);
   const unhealthy = !isBare && affected.find(({ c }) => c.unhealthy);
-  const areButtonsEnough = w.command && affected.length > 0 && w.check in actionsByCheck && w.change?.kind !== 'secret';
+  // The Start button of a step does not start the programs after it.
+  const areButtonsEnough = w.command && affected.length > 0 && actionsOf(w).length > 0 && w.change?.kind !== 'secret'
+    && !affected.some(({ p }) => p.wait_exit);
   const subject = html`<b><${Subject} w=${w} /></b>
     ${affected.some(({ p }) => p.required) && html` <span class="badge">required</span>`}
     ${nodes.length > 0 && html` <span class="muted">on ${nodes.map((id, i) =>
