@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -22,7 +23,7 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 		return []any{nodes, wait}
 	}
 	if in.isSet("no-wait") || c.printsJSON {
-		return c.changeNodes(ctx, in, args(!in.isSet("no-wait"))...)
+		return c.changeNodes(ctx, in, nil, args(!in.isSet("no-wait"))...)
 	}
 	changes, err := fetch[[]ops.NodeChange](ctx, c, "ops.drain", args(false)...)
 	if err != nil {
@@ -37,7 +38,9 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 			}
 		}
 	}
-	return c.changeNodes(ctx, in, args(true)...)
+	// Only the first call knows of the steps that the drain repeats, and those may make the second call slow.
+	warned := c.printNodeWarnings(changes, nil)
+	return c.changeNodes(ctx, in, warned, args(true)...)
 }
 
 func undrain(ctx context.Context, c *control, in *invocation) error {
@@ -45,7 +48,7 @@ func undrain(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return nil
 	}
-	return c.changeNodes(ctx, in, nodes)
+	return c.changeNodes(ctx, in, nil, nodes)
 }
 
 func removeNode(ctx context.Context, c *control, in *invocation) error {
@@ -57,7 +60,7 @@ func removeNode(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || !confirmed {
 		return err
 	}
-	return c.changeNodes(ctx, in, nodes)
+	return c.changeNodes(ctx, in, nil, nodes)
 }
 
 // namedNodes returns the nodes from the arguments and from --nodes as a comma-separated list. If there are
@@ -73,8 +76,9 @@ func (c *control) namedNodes(in *invocation) (nodes string, ok bool) {
 	return strings.Join(names, ","), len(names) > 0
 }
 
-// changeNodes calls the RPC method of drain, undrain or remove-node, and prints the result for each node.
-func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) error {
+// changeNodes calls the RPC method of drain, undrain or remove-node, and prints the result for each node. warned
+// lists the warnings that the command has printed already.
+func (c *control) changeNodes(ctx context.Context, in *invocation, warned []string, args ...any) error {
 	method := "ops." + strings.ReplaceAll(in.name, "-", "_")
 	changes, raw, err := fetchRaw[[]ops.NodeChange](ctx, c, method, args...)
 	if err != nil {
@@ -94,12 +98,21 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 	} else {
 		_, err = io.WriteString(c.out, text.String())
 	}
+	c.printNodeWarnings(changes, warned)
+	return err
+}
+
+// printNodeWarnings prints each warning that is not in warned yet, and returns the extended list.
+func (c *control) printNodeWarnings(changes []ops.NodeChange, warned []string) []string {
 	for _, change := range changes {
 		for _, warning := range change.Warnings {
-			fmt.Fprintln(c.errOut, "warning:", console.Sanitize(warning))
+			if !slices.Contains(warned, warning) {
+				fmt.Fprintln(c.errOut, "warning:", console.Sanitize(warning))
+				warned = append(warned, warning)
+			}
 		}
 	}
-	return err
+	return warned
 }
 
 // printDrainedNodes lists the drained nodes as advice beside the output of status. It prints nothing for a server

@@ -57,3 +57,17 @@ func TestDrainCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestDrainPrintsEachWarningOnce(t *testing.T) {
+	change := func(state string, warnings ...any) []any {
+		return []any{map[string]any{"node": "n2", "state": state, "processes": []any{}, "warnings": warnings}}
+	}
+	server := newFake(t, map[string]any{
+		`ops.drain ["n2", false]`: change("DRAINING", "first", "both"),
+		`ops.drain ["n2", true]`:  change("DRAINED", "both", "second"),
+	})
+	want := result{"n2: drained\n", "warning: first\nwarning: both\nwarning: second\n", 0}
+	if got := runWith(t, "", "-s", server.url, "drain", "n2"); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

@@ -115,6 +115,13 @@ func (d *drainer) drain(ctx context.Context, selection string, wait, isForced bo
 	}
 	changes := make([]ops.NodeChange, len(nodes))
 	begun := make([]begunDrain, len(nodes))
+	// All predictions come first, because a move that is under way would distort them.
+	repeats := make([][]string, len(nodes))
+	if !d.isStepOfPeer(ctx, selection, wait) {
+		for i, t := range nodes {
+			repeats[i] = d.warnOfRepeatedSteps(ctx, t)
+		}
+	}
 	for i, t := range nodes {
 		begun[i], err = d.beginDrain(ctx, t, isForced)
 		if err != nil {
@@ -130,7 +137,7 @@ func (d *drainer) drain(ctx context.Context, selection string, wait, isForced bo
 		} else {
 			changes[i] = d.predictDrain(ctx, t, begun[i])
 		}
-		changes[i].Warnings = append(changes[i].Warnings, begun[i].warnings...)
+		changes[i].Warnings = slices.Concat(changes[i].Warnings, begun[i].warnings, repeats[i])
 	}
 	if !d.isStepOfPeer(ctx, selection, wait) {
 		d.warnOfReboot(changes)

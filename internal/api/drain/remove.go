@@ -1,12 +1,14 @@
 package drain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -26,6 +28,7 @@ func describeWaitingApps(v *cluster.View, nick string) (warnings []string) {
 // describeAssignedProcesses returns a warning for each process that should run, and that @ or # has assigned to a node
 // that is down. The cluster does not start it when that node is removed, because a replacement may be about to join.
 func describeAssignedProcesses(v *cluster.View, identifier string) (warnings []string) {
+	v = doctor.WithNeededVerdicts(v)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			isNumbered := p.Rules.Identifiers.At || p.Rules.Identifiers.Hash
@@ -34,7 +37,7 @@ func describeAssignedProcesses(v *cluster.View, identifier string) (warnings []s
 			wasThere := hasRunThere || slices.Contains(p.Identifiers, identifier)
 			if isNumbered && wasThere && p.Desired && len(p.Running) == 0 {
 				warnings = append(warnings, fmt.Sprintf("%s has lost its node, and stays down until a node that its rule "+
-					"allows joins; %s", p.Namespec, adviseStart(p)))
+					"allows joins; %s", p.Namespec, cmp.Or(doctor.AdviseOnSteps(v, app, p), adviseStart(p))))
 			}
 		}
 	}
@@ -70,6 +73,7 @@ func (d *drainer) removeNode(ctx context.Context, t topology.Target) ops.NodeCha
 	if err := d.deps.Membership.HandOverAuthority(ctx, t.Identifier); err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
+	repeats := d.warnOfRepeatedSteps(ctx, t)
 	begun, err := d.beginDrain(ctx, t, false)
 	if _, isUnanswered := errors.AsType[unansweredError](err); isUnanswered {
 		if d.awaitLoss(ctx, t) {
@@ -82,7 +86,7 @@ func (d *drainer) removeNode(ctx context.Context, t topology.Target) ops.NodeCha
 		return failedChange(t, err)
 	}
 	change := d.awaitDrain(ctx, t, begun)
-	change.Warnings = append(change.Warnings, begun.warnings...)
+	change.Warnings = slices.Concat(change.Warnings, begun.warnings, repeats)
 	if change.Error == "" && change.State != nodeDrained {
 		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere; " +
 			"it stays drained until you run supervisorctl undrain " + n.Nick
