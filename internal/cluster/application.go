@@ -65,13 +65,15 @@ func (p *proc) isMinorFailure() bool { return p.isManaged() && p.hasFailed() }
 // a required process is major. Any other failure is minor if the application is managed. A completed wait_exit
 // program is not a failure, even if its node has restarted and reports it as STOPPED.
 func (c *Core) evaluateRequired(a *application) {
+	isActive := a.state != ApplicationStopped && !a.hasOnlyLeftovers()
 	for _, p := range a.procs {
+		isStopped := p.displayState() == process.Stopped || p.hasOnlyLeftovers()
 		switch {
 		case p.hasFailed() && p.rules.Required:
 			a.major = true
 		case p.isMinorFailure():
 			a.minor = true
-		case p.displayState() == process.Stopped && p.rules.Required && a.state != ApplicationStopped && !c.isDone(p):
+		case isStopped && p.rules.Required && isActive && !c.isDone(p):
 			a.major = true
 		}
 	}

@@ -36,7 +36,7 @@ func (c *Core) needsDistribution(app *application) bool {
 	if app.rules.StartSequence <= 0 {
 		return false
 	}
-	isMissing := func(p *proc) bool { return p.isDown() && c.isDesired(p) }
+	isMissing := func(p *proc) bool { return (p.isDown() || p.hasOnlyLeftovers()) && c.isDesired(p) }
 	isHalfStarted := c.hasInterruptedSequence(app) && slices.ContainsFunc(app.sequencedProcs(), isMissing)
 	return app.neverStarted() || app.major || app.minor || isHalfStarted
 }
@@ -116,7 +116,7 @@ func (c *Core) issueDueTickets() {
 			}
 		}
 		for _, p := range app.procs {
-			if p.rules.StartSequence > firstRequired && p.state == process.Stopped && p.ticket == nil {
+			if p.rules.StartSequence > firstRequired && p.ownState() == process.Stopped && p.ticket == nil {
 				c.issueAutomatic(p, kind)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 
 // isInConflict reports whether the process is up on several nodes and the Master has to resolve that.
 func (p *proc) isInConflict() bool {
-	if len(p.running) < 2 || !p.isManaged() || p.rules.Partition == rules.Quorum {
+	if p.countOwnCopies() < 2 || !p.isManaged() || p.rules.Partition == rules.Quorum {
 		return false
 	}
 	return !p.isJob()
@@ -63,12 +63,16 @@ func (a *ApplicationView) InConflict(p *ProcessView) bool {
 	if len(p.Running) < 2 || !a.Rules.Managed || p.IsReplica || p.Rules.Partition == rules.Quorum {
 		return false
 	}
+	copies := len(p.Running)
 	for _, at := range p.Infos {
 		if at.Info.Job {
 			return false
 		}
+		if at.Info.IsLeftover {
+			copies--
+		}
 	}
-	return true
+	return copies > 1
 }
 
 // A node that was suspended or partitioned may return with processes that the cluster has restarted elsewhere

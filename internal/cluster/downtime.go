@@ -49,7 +49,7 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 		if old != nil && old.State.IsRunning() && info.crashed() {
 			c.noteStepFailure(p)
 		}
-	case len(p.running) > 0:
+	case p.hasOwnCopy():
 	case old == nil:
 		if slices.Contains(n.modes.Updating, p.app.name) && slices.Contains(c.eligibleNodes(p), n) {
 			c.markDue(p)
@@ -76,7 +76,7 @@ func (c *Core) isSuperseded(p *proc) bool {
 		return false
 	}
 	last := c.latestInfo(p)
-	if len(p.running) > 0 || p.downtime.IsRunForgotten {
+	if p.hasOwnCopy() || p.downtime.IsRunForgotten {
 		return true
 	}
 	return last != own && !last.isClusterStop()
@@ -86,7 +86,7 @@ func (c *Core) isSuperseded(p *proc) bool {
 // shows that these processes have run since their last known failure or stop.
 func (c *Core) mergeSuperseded(n *node, names []process.Namespec) {
 	for _, ns := range names {
-		if p := c.find(ns); p != nil && len(p.running) == 0 && c.latestInfo(p) == p.infos[n] {
+		if p := c.find(ns); p != nil && !p.hasOwnCopy() && c.latestInfo(p) == p.infos[n] {
 			p.downtime.IsRunForgotten = true
 			c.touchProcess(p)
 		}
@@ -109,7 +109,7 @@ func (c *Core) markDueOn(n *node) {
 // after a halted sequence. It returns false until the local node has reached OPERATION, because a node that has just
 // started does not know the history.
 func (c *Core) hasIdledBeside(p *proc, n *node) bool {
-	if !c.self.modes.HasOperated || !p.isManaged() || p.state != process.Stopped || p.downtime.IsRunForgotten {
+	if !c.self.modes.HasOperated || !p.isManaged() || p.ownState() != process.Stopped || p.downtime.IsRunForgotten {
 		return false
 	}
 	if c.cfg.RestoresState && p.app.rules.StartSequence <= 0 && p.neverStarted() {
@@ -125,7 +125,7 @@ func (c *Core) hasIdledBeside(p *proc, n *node) bool {
 }
 
 func (c *Core) markDue(p *proc) {
-	if p.isManaged() && len(p.running) == 0 {
+	if p.isManaged() && !p.hasOwnCopy() {
 		p.downtime.IsDue = true
 		c.hasDueProcesses = true
 	}

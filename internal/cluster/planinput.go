@@ -278,6 +278,7 @@ func (c *Core) describeProcess(p *proc) *plan.Process {
 		IsDone:                c.isDone(p),
 		IsGivenUp:             p.forced != nil,
 		IsFrozen:              p.frozen != nil,
+		HasLeftover:           p.hasOnlyLeftovers(),
 	}
 	c.describeNodes(p, d)
 	c.describeRuns(p, d)
@@ -359,9 +360,9 @@ func (p *proc) describePhase(last *ProcessInfo) plan.Phase {
 		return plan.PhaseRunning
 	case p.state.IsRunning():
 		return plan.PhaseStarting
-	case p.state == process.Stopping:
+	case p.ownState() == process.Stopping:
 		return plan.PhaseStopping
-	case !p.isDown():
+	case !p.isDown() && !p.hasOnlyLeftovers():
 		return plan.PhaseRestarting
 	case p.downtime.IsRunForgotten && (p.downtime.RemovedFrom != "" || p.downtime.WasStopped):
 		return plan.PhaseStopped

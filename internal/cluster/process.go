@@ -238,7 +238,7 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 // unchanged. Skipping refreshProcess in that case matters at startup: N nodes send N such infos per process,
 // and each refresh visits all nodes.
 func (p *proc) isUnaffectedBy(info *ProcessInfo) bool {
-	return len(p.infos) > 1 && info != nil && neverStarted(info) && info.ExtraArgs == p.args &&
+	return len(p.infos) > 1 && info != nil && neverStarted(info) && !info.IsLeftover && info.ExtraArgs == p.args &&
 		info.Expected == p.expected
 }
 
@@ -262,7 +262,9 @@ func (c *Core) handleProcessChange(n *node, info *ProcessInfo) {
 		return
 	}
 	p.updatedAt = c.now
-	c.clearForcedState(p)
+	if hasLeftoverEnded := before.IsLeftover && neverStarted(info); !hasLeftoverEnded {
+		c.clearForcedState(p)
+	}
 	if info.State.IsRunning() && !before.State.IsRunning() {
 		// The process needs no repair any more, regardless of which node started it.
 		c.clearLoss(p)
@@ -275,7 +277,7 @@ func (c *Core) handleProcessChange(n *node, info *ProcessInfo) {
 	case n.endsWithNode(before, info):
 		c.recordLossAtShutdown(p)
 	case info.hasFailedTakeoverCheck(): // The program never ran; failOver handles this case.
-	case info.crashed() && len(p.running) == 0:
+	case info.crashed() && !p.hasOwnCopy():
 		c.handleCrash(p, before.State == process.Running)
 	}
 }
@@ -303,8 +305,8 @@ func (c *Core) replaceProcesses(n *node, infos []ProcessInfo) {
 				c.notifyJobs(p, n)
 			}
 			p.updatedAt = c.now
-			if info.State != process.Stopped {
-				c.clearForcedState(p) // STOPPED is the initial state, so it does not clear a forced state.
+			if info.State != process.Stopped && !info.IsLeftover {
+				c.clearForcedState(p) // The initial state of a daemon does not clear a forced state.
 			}
 			continue
 		}
@@ -367,6 +369,10 @@ func (c *Core) loseProcesses(n *node) {
 func (c *Core) loseProcess(p *proc, n *node) {
 	info := p.infos[n]
 	if info.isDown() {
+		return
+	}
+	if info.IsLeftover {
+		c.setInfo(p, n, new(info.withoutRun()))
 		return
 	}
 	ran := p.runsOn(n) || info.isRestarting()
@@ -502,8 +508,9 @@ func (p *proc) neverStarted() bool {
 	return true
 }
 
+// neverStarted reports whether the present daemon of a node has never started the process.
 func neverStarted(info *ProcessInfo) bool {
-	return info.State == process.Stopped && info.Stop == 0
+	return info.State == process.Stopped && info.Stop == 0 || info.IsLeftover
 }
 
 // combinedState returns the state of a process that is up on one or more nodes, using Supvisors' order of

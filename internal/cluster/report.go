@@ -236,6 +236,9 @@ type ProcessInfo struct {
 	FatalRetries int `json:"fatal_retries,omitempty"`
 	// EndsWithNode is true if the process is STOPPING or STOPPED because its node is shutting down.
 	EndsWithNode bool `json:"ends,omitempty"`
+	// IsLeftover is true if the process is STOPPING because it has outlived a killed daemon; see leftovers.go. Releases
+	// up to 0.6 do not send it.
+	IsLeftover bool `json:"leftover,omitempty"`
 
 	// StartTime is how many seconds a start may take. If it is 0, StartSecs applies.
 	StartTime float64 `json:"start_time,omitempty"`

@@ -268,7 +268,7 @@ func (c *Core) deferStarts(tickets []*ticket) {
 	for _, t := range tickets {
 		// The start that needs a repeated step asks for that step again.
 		p := t.proc
-		if !t.IsRepeat && p.state.IsStopped() && p.app.rules.Managed && !p.isJob() && !c.isStoppedByUser(p) {
+		if !t.IsRepeat && p.ownState().IsStopped() && p.app.rules.Managed && !p.isJob() && !c.isStoppedByUser(p) {
 			c.amendRecord(p, IntentDeferred)
 		}
 	}

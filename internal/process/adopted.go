@@ -56,6 +56,7 @@ func AdoptedSnapshot(pid int, start time.Time, rules StopRules, keep, again bool
 		m.State = Stopping
 		m.Phase = AwaitDependents
 		m.StartAgain = again
+		m.IsDiscarded = true
 		m.ReportAt = start // A time in the past makes the first log line due immediately.
 	}
 	return m

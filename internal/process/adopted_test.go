@@ -69,6 +69,24 @@ func TestLeft(t *testing.T) {
 	}
 }
 
+func TestLeftoverIsDiscardedUntilNextStart(t *testing.T) {
+	spec := testSpec()
+	s := &stage{t, Restore(spec, AdoptedSnapshot(7, epoch.Add(-time.Hour), spec.StopRules(), false, false), epoch), epoch}
+	for _, step := range []struct {
+		events []any
+		want   bool
+	}{
+		{events: []any{UsersStopped{}}, want: true},
+		{events: []any{ChildExited{Status: Unwatched}}, want: true},
+		{events: []any{DoStart{}, ChildSpawned{PID: 8}, DoStop{}}, want: false},
+	} {
+		s.play(step.events...)
+		if info := s.m.Info(); info.IsDiscarded != step.want {
+			t.Errorf("in %s, IsDiscarded is %t, want %t", info.State, info.IsDiscarded, step.want)
+		}
+	}
+}
+
 // TestLeftJobStarted checks that a start request activates the schedule while an adopted job is being stopped.
 func TestLeftJobStarted(t *testing.T) {
 	spec := testSpec()

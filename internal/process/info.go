@@ -45,6 +45,9 @@ type Info struct {
 	Leased bool
 	// IsExiting is true if the child has exited by itself, and the state will change when its descendants have too.
 	IsExiting bool
+	// IsDiscarded is true if the process is STOPPING or STOPPED because its child had outlived a killed daemon, and this
+	// daemon has not started the process since.
+	IsDiscarded bool
 	// FatalRetries counts the automatic starts of an app's replica since it became FATAL. It returns to 0 when the
 	// replica is RUNNING, or is started on request.
 	FatalRetries int

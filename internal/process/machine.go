@@ -133,6 +133,8 @@ type Snapshot struct {
 	// AdoptedRules holds the stop options of a child adopted from a killed daemon. It is nil for other
 	// children.
 	AdoptedRules *StopRules `json:"left,omitempty"`
+	// IsDiscarded is true from the adoption of a child that is not kept until the next start.
+	IsDiscarded bool `json:"discarded,omitempty"`
 
 	// Addresses lists the IP addresses that the process has claimed and not yet released.
 	Addresses []Address `json:"addresses,omitempty"`
@@ -344,6 +346,7 @@ func (m *Machine) Info() Info {
 		info.Runs = len(m.m.Parallel) + 1
 	}
 	info.IsExiting = m.isExiting()
+	info.IsDiscarded = m.m.IsDiscarded && (info.State == Stopping || info.State == Stopped)
 	info.FatalRetries = m.m.FatalRetries
 	info.StaysDown = m.spec.Replica != nil &&
 		(info.State == Exited && m.m.RestartAt.IsZero() || info.State == Fatal && m.m.RetryAt.IsZero())

@@ -63,6 +63,7 @@ func startProcess(s *step, ev Event) error {
 		s.startSchedule()
 	}
 	s.m.Start = s.now
+	s.m.IsDiscarded = false
 	s.startExpected = false
 	s.recordRollout()
 	s.setSpawnErr("", "")

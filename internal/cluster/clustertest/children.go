@@ -287,6 +287,9 @@ func (n *Node) setState(ch *child, s process.State) {
 	}
 	ch.info.Leased = ch.info.Replica.IsExclusive && ch.info.PID != 0
 	ch.info.WillRetry = s == process.Fatal && ch.prog.RetriesFatal
+	if ch.info.IsLeftover {
+		ch.info = ch.info.AsLeftover()
+	}
 	n.w.logf(n, "%s is %s", ch.info.Namespec(), s)
 	if n.w.unreported != ch {
 		n.step(cluster.LocalProcess{Info: ch.info})

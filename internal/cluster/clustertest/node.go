@@ -49,6 +49,8 @@ type Node struct {
 	// deferred holds the events that arrived while the node was frozen.
 	deferred []func()
 	procs    []*child
+	// leftovers holds the children that have outlived a killed daemon, until the next daemon adopts them.
+	leftovers []*child
 	// isCheckScheduled is true if the waiting children are about to recheck their dependencies.
 	isCheckScheduled bool
 	// checkedView holds the applications as they were at the last dependency check.
@@ -163,6 +165,7 @@ func (n *Node) Start() {
 	for i := range w.cfg.Programs {
 		if p := &w.cfg.Programs[i]; p.isConfiguredOn(n.id.Nick) {
 			ch := &child{prog: p, info: n.initialInfo(p)}
+			n.adoptLeftover(ch)
 			n.procs = append(n.procs, ch)
 			cfg.Processes = append(cfg.Processes, ch.info)
 		}

@@ -10,13 +10,14 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Ordinary is a short scenario in which commands and reboots do not wait for an idle cluster. It checks four
+// Ordinary is a short scenario in which commands and reboots do not wait for an idle cluster. It checks these
 // invariants:
 //
 //   - The cluster starts no program while an earlier required step runs.
 //   - Nothing runs at rest if the last command was stop_application.
 //   - At rest, the reboot of a node that has never run anything starts nothing that has not failed.
 //   - No step runs unless a user or the rules have started its application.
+//   - At rest, the services that ran before a daemon was killed come back, each on one node.
 type Ordinary struct {
 	Seed  uint64
 	Quiet bool
@@ -88,6 +89,7 @@ func (s Ordinary) Run() (*World, error) {
 	if r.endsWithStop && (r.isUp("shop:db") || r.isUp("shop:web")) {
 		r.violate("a program runs, although the last command was a stop")
 	}
+	r.checkKilledDaemon(pick(rnd, r.nodes[:3]...))
 	if !r.hasUsedSpare {
 		r.isProbing = true
 		r.reboot(r.Node("n4"), false)
@@ -127,7 +129,7 @@ func (r *ordinaryRun) act(n *Node) {
 	case 5, 6:
 		r.reboot(n, false)
 	default:
-		r.reboot(n, true)
+		r.cutPowerOrKillDaemon(n)
 	}
 }
 

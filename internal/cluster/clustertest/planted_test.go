@@ -209,6 +209,11 @@ func TestPlanted(t *testing.T) {
 			Test:    "TestOrdinary", Violation: "although the last command was a stop",
 		},
 		{
+			Fault: "the leftover of a killed daemon counts as a run of the next daemon",
+			File:  "internal/cluster/leftovers.go", Fix: "info.IsLeftover = true", Without: "",
+			Test: "TestOrdinary", Violation: "after the daemon of n. was killed",
+		},
+		{
 			Fault: "a stop sequence ends with its node",
 			File:  "internal/cluster/takeover.go", Fix: "if l.isPendingStop && c.isStoppedByUser(p) {", Without: "if false {",
 			Test: "TestOrdinary", Violation: "although the last command was a stop|because of the reboot",

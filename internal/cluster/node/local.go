@@ -117,6 +117,10 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	if d := p.Spec.StopTimeout(); d != process.Seconds(p.Spec.StopWaitSecs) {
 		info.StopTime = d.Seconds()
 	}
+	// The cluster has nothing to decide if the node starts the process again by itself, or if it is a replica.
+	if p.Info.IsDiscarded && !info.WillRestart && !info.IsReplica {
+		return info.AsLeftover()
+	}
 	return info
 }
 

@@ -96,6 +96,8 @@ type Process struct {
 	IsGivenUp bool
 	// IsFrozen is true if a lost node may still run the process, and its partition policy is FREEZE.
 	IsFrozen bool
+	// HasLeftover is true if a node is still stopping a copy that has outlived a killed daemon. Phase ignores that copy.
+	HasLeftover bool
 	// WaitsForOthers is true if a starting process waits for a dependency, a lease or an address.
 	WaitsForOthers bool
 	// UpOn lists the nodes on which the process is starting or running.

@@ -194,8 +194,8 @@ func (s *scope) judgeTicket(e *entry, before *predecessors) Verdict {
 	switch {
 	case e.isUp():
 		return Verdict{Act: Follow, Reason: Running}
-	case e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic():
-		// A daemon that was killed stops the processes that it has left behind, while the cold start begins.
+	case e.HasLeftover, e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic():
+		// Releases up to 0.6 report the leftover of a killed daemon like any other process that is stopping.
 		return waitFor(StillStopping, nil)
 	case e.Phase == PhaseStopping:
 		return withdraw(StillStopping)
