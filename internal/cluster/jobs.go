@@ -135,6 +135,8 @@ func (c *Core) loseOrders(n *node, only *proc) {
 // another node does not cover a loss, because it may concern only a duplicate.
 func (c *Core) loseJobs(gone []*node) {
 	for _, n := range gone {
+		c.markSurplusStarts(n)
+		c.releasePins()
 		c.recordMissedStops(n)
 		c.moveTogether(n)
 		c.relocateStarts(n)

@@ -72,9 +72,10 @@ func (c *Core) repeatMissedStop(stop missedStop) (isSettled bool) {
 	if n.state != InstanceRunning {
 		return false
 	}
-	isSameRun := p.runsOn(n) && p.infos[n].StartMono == stop.startMono
+	// A node that was cut off may have taken the restart over, and so have replaced the old copy with one of its own.
+	isObsolete := p.runsOn(n) && (p.infos[n].StartMono == stop.startMono || p.infos[n].ByCluster)
 	// The Master stops the surplus copies, and might thus stop the replacement.
-	if !isSameRun || !p.isInConflict() || len(c.surplusCopies(p)) > 0 {
+	if !isObsolete || !p.isInConflict() || len(c.surplusCopies(p)) > 0 {
 		return true
 	}
 	isReplacement := func(m *node) bool { return m != n && p.infos[m].State == process.Running }

@@ -315,7 +315,7 @@ func (c *Core) placeOnGivenNode(t *ticket, untried filter) (*node, rejections) {
 		return nil, nil
 	}
 	filters := []filter{untried, configuredFilter(t.proc)}
-	if n.state != InstanceRunning || n.shutdown != nil {
+	if c.isPinnedToGoneNode(t) {
 		filters = append(filters, c.runningFilter)
 	}
 	if reason := firstRejection(n, filters); reason != "" {

@@ -43,6 +43,34 @@ func (c *Core) relocateStarts(gone *node) {
 	}
 }
 
+// markSurplusStarts marks the tickets whose process a lost node may run. If that node is only cut off, it keeps its copy,
+// or takes the ticket over and starts one. The tickets that have succeeded count, because they may be repeated.
+func (c *Core) markSurplusStarts(gone *node) {
+	if gone.shutdown != nil {
+		return
+	}
+	for _, j := range c.starter.jobs {
+		for _, t := range slices.Concat(j.tickets, j.started) {
+			mayRunThere := t.OnlyOn == gone.id.Nick || slices.Contains(c.eligibleNodes(t.proc), gone)
+			t.mayBeSurplus = t.mayBeSurplus || mayRunThere
+		}
+	}
+}
+
+// orderCause returns the cause with which the start of a ticket is ordered. The cluster never stops a user's copy to end
+// a conflict, so a start that may turn out to be surplus counts as the cluster's. It stays the user's if the user has
+// decided about the copy on the lost node, by stopping that copy or by overriding its freeze.
+func (c *Core) orderCause(t *ticket) Cause {
+	if !t.mayBeSurplus || !t.cause.isUser() || !t.proc.isManaged() {
+		return t.cause
+	}
+	isStopOfProcess := func(stop missedStop) bool { return stop.process == t.Process }
+	if t.OverridesFreeze || slices.ContainsFunc(c.missedStops, isStopOfProcess) {
+		return t.cause
+	}
+	return Cause{Kind: BySequence}
+}
+
 // repeatLostStarts issues again the tickets of a user's job whose processes have since gone down with their node, if
 // their strategy is RESTART_PROCESS. Otherwise the sequence would continue and report success without them.
 func (c *Core) repeatLostStarts(j *startJob) {

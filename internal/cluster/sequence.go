@@ -108,6 +108,7 @@ func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, c
 		m.ticket.args = m.target.ExtraArgs
 		m.ticket.OnlyOn = m.target.Node
 		m.ticket.IsRepair = run.stops() && m.wasUp
+		m.ticket.keepsPin = !m.ticket.IsRepair && c.isPinnedToGoneNode(m.ticket)
 		m.ticket.IsResumed = run.mode == SequenceComplete
 		if kind == plan.Single {
 			m.ticket.IsOutOfOrder = true

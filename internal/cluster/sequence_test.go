@@ -120,6 +120,15 @@ func TestSequenceTriesOnlyTheGivenNode(t *testing.T) {
 	l.wantStarts("migrate failed")
 }
 
+func TestSequenceKeepsPinToNodeThatWasAlreadyLeaving(t *testing.T) {
+	l := operation(t, `<application name="shop"><running_failure_strategy>RESTART_PROCESS</running_failure_strategy>
+		<programs><program name="web"/></programs></application>`, nil, "shop:web")
+	l.delta("n2", Delta{Shutdown: &NodeShutdown{}})
+	l.ask(shopSequence(SequenceStart, "n2", "web"))
+	l.wantOrders()
+	l.wantStarts("web failed")
+}
+
 func TestSequenceRestartSurvivesUpgrade(t *testing.T) {
 	l := sequenceLab(t, "ABORT")
 	l.ask(shopSequence(SequenceRestart, "n2", "migrate", "web"))

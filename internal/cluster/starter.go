@@ -18,6 +18,7 @@ func (c *Core) advanceStarts() (hasChanged bool) {
 			j.endWaitForStop()
 		}
 	}
+	c.releasePins()
 	needsVerdict := func(t *ticket) bool { return !t.IsUnderWay || c.describeProcess(t.proc).Want == plan.WantStop }
 	if c.starter.has(needsVerdict) {
 		for _, v := range c.decide() {
@@ -56,6 +57,9 @@ func (c *Core) obeyVerdict(t *ticket, v plan.Verdict) (hasChanged bool) {
 	case v.Act == plan.Start:
 		// A follower that is shutting down leaves its retries pending, so that the remaining nodes take them over.
 		if t.IsRetry && c.self.shutdown != nil && !c.isMaster() {
+			return false
+		}
+		if t.OnlyOn == "" && t.proc.app.startJob.isLosingHome() {
 			return false
 		}
 		t.beginSequence()
@@ -108,6 +112,7 @@ func (c *Core) issueSteps(t *ticket, runs []plan.StepRun) {
 	for _, run := range runs {
 		step := newTicket(c.find(run.Step.Name), plan.Step, t.cause)
 		step.HasBegun = true
+		step.mayBeSurplus = t.mayBeSurplus
 		if run.Node != nil {
 			step.limitedTo = run.Node.Nick
 		}
@@ -174,7 +179,7 @@ func (c *Core) orderStart(t *ticket, rejected rejections) {
 		Namespec:  t.Process,
 		ExtraArgs: t.args,
 		Until:     c.self.monotonicAt(t.deadline),
-		Cause:     t.cause,
+		Cause:     c.orderCause(t),
 		Strategy:  t.strategy,
 		Moved:     t.proc.lostWithNode(),
 	})

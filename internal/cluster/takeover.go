@@ -22,6 +22,9 @@ type SharedTicket struct {
 	LimitedTo     string `json:"limited_to,omitempty"`
 	IgnoresExit   bool   `json:"ignores_exit,omitempty"`
 	ObsoleteAfter uint64 `json:"obsolete_after,omitempty"`
+	// MayBeSurplus and KeepsPin are such fields too. Releases up to 0.6 do not send them.
+	MayBeSurplus bool `json:"may_be_surplus,omitempty"`
+	KeepsPin     bool `json:"keeps_pin,omitempty"`
 	// IsInherited is true if the node does not carry out the ticket, and only keeps it until a Master takes it over.
 	IsInherited bool `json:"inherited,omitempty"`
 }
@@ -37,6 +40,8 @@ func (t *ticket) publish() SharedTicket {
 		LimitedTo:     t.limitedTo,
 		IgnoresExit:   t.ignoresExit,
 		ObsoleteAfter: t.obsoleteAfter,
+		MayBeSurplus:  t.mayBeSurplus,
+		KeepsPin:      t.keepsPin,
 	}
 	shared.Start.Node = identifierOf(t.node)
 	return shared
@@ -53,6 +58,8 @@ func (s SharedTicket) newTicket(p *proc) *ticket {
 		limitedTo:     s.LimitedTo,
 		ignoresExit:   s.IgnoresExit,
 		obsoleteAfter: s.ObsoleteAfter,
+		mayBeSurplus:  s.MayBeSurplus,
+		keepsPin:      s.KeepsPin,
 	}
 	t.Node = ""
 	return t
@@ -225,6 +232,7 @@ func (c *Core) resumeTicket(l loss) *ticket {
 	t.IsUnderWay = false
 	t.IsResumed = true
 	t.isInherited = true
+	t.mayBeSurplus = true
 	return t
 }
 

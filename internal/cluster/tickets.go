@@ -27,6 +27,10 @@ type ticket struct {
 	ignoresExit bool
 	// isInherited is true if the local node has taken the ticket over. Its request may be older than a freeze.
 	isInherited bool
+	// mayBeSurplus is true if a lost node, which may only be cut off, may run or start the process too; see orderCause.
+	mayBeSurplus bool
+	// keepsPin is true if the node OnlyOn was already gone when a client asked for a start there; see releasePins.
+	keepsPin bool
 	// obsoleteAfter is the highest ProcessInfo.Change that the process can reach without being started again.
 	obsoleteAfter uint64
 

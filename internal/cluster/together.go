@@ -102,6 +102,16 @@ func (c *Core) colocatedNodes(app *application, nodes []*node) []*node {
 	return with
 }
 
+// isLosingHome reports whether all nodes of the job's home are shutting down. Its starts then wait for moveTogether,
+// because they would fail on those nodes.
+func (j *startJob) isLosingHome() bool {
+	if j.home == nil {
+		return false
+	}
+	remaining := matching(j.home.nodes, func(n *node) bool { return n.state == InstanceRunning || n.state == InstanceFailed })
+	return len(remaining) > 0 && !slices.ContainsFunc(remaining, func(n *node) bool { return n.shutdown == nil })
+}
+
 // moveTogether makes the jobs whose home is lost choose another one. The processes that had already started there are
 // started again.
 func (c *Core) moveTogether(gone *node) {
