@@ -55,7 +55,10 @@ func (o *operations) statusOfCopies(
 
 func newManagedStatus(p *cluster.ProcessView, c listing.Copy, now time.Time) ops.ProcessStatus {
 	description := listing.Description(c.Info, node.Wall(now))
-	if c.State != c.Info.State {
+	switch {
+	case p.HasOutdatedFailure():
+		description = "stopped by a user"
+	case c.State != c.Info.State:
 		description = p.Explanation()
 	}
 	return ops.ProcessStatus{

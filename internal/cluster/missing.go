@@ -82,7 +82,7 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 // MissingProcess covers the processes that should run.
 func (v *View) LacksRequired(app *ApplicationView, p *ProcessView) bool {
 	isService := !p.Rules.WaitExit && !p.RunsOnSchedule()
-	staysDown := p.Shown == process.Stopped && !p.Desired && (isService || p.StoppedByUser)
+	staysDown := p.DiagnosedState() == process.Stopped && !p.Desired && (isService || p.StoppedByUser)
 	return p.Rules.Required && staysDown && app.Major && app.State == ApplicationRunning && !v.isRepairing(p)
 }
 

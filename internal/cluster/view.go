@@ -144,6 +144,7 @@ type ProcessView struct {
 	description *plan.Process
 	isDone      bool // isDone is true for a wait_exit program that has finished for the cluster.
 	runsOnce    bool // runsOnce is true for a manual task that no roll-out may start.
+	isStranded  bool // See IsStranded.
 	// isNoJob is true if no node has a schedule for the process. It saves RunsOnSchedule a visit of all nodes.
 	isNoJob bool
 
@@ -311,6 +312,7 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 	v.isDone = c.isDone(p)
 	v.isNoJob = !p.isJob()
 	v.runsOnce = p.runsOnce()
+	v.isStranded = c.isStranded(p)
 	v.IsManualTask = v.runsOnce && p.isManualTask()
 	switch ids := p.rules.Identifiers; {
 	case p.assigned != nil:

@@ -174,7 +174,9 @@ func stateProblems(
 		})
 	}
 	last := LatestCopy(p)
-	if p.Reason != "" && Failed(p.Shown, p.Expected) {
+	if p.HasOutdatedFailure() {
+		last = nil
+	} else if p.Reason != "" && Failed(p.Shown, p.Expected) {
 		problem := fmt.Sprintf("it is %s: %s", p.Shown, p.Reason)
 		if p.Detail != "" {
 			problem += "; " + p.Detail

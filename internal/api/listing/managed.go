@@ -33,7 +33,7 @@ func CurrentCopies(view *cluster.View, p *cluster.ProcessView) (copies []Copy) {
 	if len(copies) > 0 {
 		return copies
 	}
-	last := Copy{State: p.Shown, Info: &cluster.ProcessInfo{}}
+	last := Copy{State: p.DiagnosedState(), Info: &cluster.ProcessInfo{}}
 	if at := doctor.LatestCopy(p); at != nil {
 		last.Nick, last.Info = NameNode(view, at.Identifier), at.Info
 	}

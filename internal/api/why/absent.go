@@ -64,7 +64,7 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 	default:
 		since = timespec.FromUnix(info.Start)
 	}
-	text := p.Namespec.String() + " is " + p.Shown.String()
+	text := p.Namespec.String() + " is " + p.DiagnosedState().String()
 	if !since.IsZero() {
 		text += " since " + formatTime(since, now)
 	}
@@ -79,8 +79,12 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 	return text + " " + c.node.DownReason.String()
 }
 
-// explainStay returns the lines for a process that was lost with its node, and whose strategy does not move it.
+// explainStay returns the lines for a process that was lost with its node, and that a user's stop or its strategy
+// keeps from moving.
 func (c *absentCopy) explainStay(view *cluster.View, p *cluster.ProcessView) []string {
+	if p.HasOutdatedFailure() {
+		return []string{view.Verdict(p).String()}
+	}
 	isLost := c.at.Info.SpawnErrKind == process.SpawnErrNodeLost
 	isService := isManagedProcess(view, p) && !p.Rules.WaitExit && !p.RunsOnSchedule()
 	stays := p.Rules.RunningFailure == rules.RunningFailureContinue && p.Rules.Partition != rules.Quorum

@@ -239,10 +239,11 @@ func (x *Explainer) explainInCluster(ctx context.Context, name string) (explanat
 	if absent != nil {
 		loss := x.findLoss(ctx, absent.node, responders)
 		e.causes = append(e.causes, loss...)
-		e.setState(clusterProcess.Shown.String(), absent.headline(clusterProcess, loss, now))
+		e.setState(clusterProcess.DiagnosedState().String(), absent.headline(clusterProcess, loss, now))
 		e.add(whyDetail, absent.explainStay(view, clusterProcess)...)
 	}
-	if clusterProcess != nil && clusterProcess.Explanation() != "" {
+	hasForcedState := clusterProcess != nil && clusterProcess.Explanation() != "" && !clusterProcess.HasOutdatedFailure()
+	if hasForcedState {
 		state := clusterProcess.Shown.String()
 		since := timespec.FromUnix(clusterProcess.Forced)
 		e.setState(state, fmt.Sprintf("%s is %s since %s: %s", e.name, state, formatTime(since, now),
@@ -250,8 +251,7 @@ func (x *Explainer) explainInCluster(ctx context.Context, name string) (explanat
 		e.add(whyDetail, describeNodeRule(view, clusterProcess)...)
 	}
 	// The summary of a STOPPED copy has the verdict already, unless one of the two cases above has replaced it.
-	hasVerdict := e.state == process.Stopped.String() && absent == nil &&
-		(clusterProcess == nil || clusterProcess.Explanation() == "")
+	hasVerdict := e.state == process.Stopped.String() && absent == nil && !hasForcedState
 	if isManaged && !hasVerdict && len(running) == 0 && isDue(view, clusterProcess) {
 		e.addReason(explainObstacle(view, clusterProcess, x.deps.Options))
 	}

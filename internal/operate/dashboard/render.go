@@ -120,7 +120,7 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 	show := Process{
 		Name:      p.Namespec.String(),
 		Process:   p.Namespec.Process,
-		State:     p.Shown.String(),
+		State:     p.DiagnosedState().String(),
 		Real:      p.State.String(),
 		On:        list(p.Running),
 		Conflict:  a.InConflict(p),
@@ -189,6 +189,9 @@ func (s renderer) isAwaited(p *cluster.ProcessView) bool {
 
 // failureReason describes why a process failed, waits or is unhealthy. It returns "" if there is no problem.
 func (s renderer) failureReason(p *cluster.ProcessView, last *cluster.ProcessAt) string {
+	if p.HasOutdatedFailure() {
+		return ""
+	}
 	var parts []string
 	if p.Reason != "" {
 		parts = append(parts, p.Reason)
@@ -266,9 +269,10 @@ func verdict(a *cluster.ApplicationView) string {
 	}
 	var missing []string
 	for _, p := range a.Processes {
+		state := p.DiagnosedState()
 		switch {
-		case doctor.Failed(p.Shown, p.Expected):
-		case p.Shown == process.Stopped && a.Major && (p.Rules.Required || a.Rules.Formula != nil):
+		case doctor.Failed(state, p.Expected):
+		case state == process.Stopped && a.Major && (p.Rules.Required || a.Rules.Formula != nil):
 		default:
 			continue
 		}
@@ -276,7 +280,7 @@ func verdict(a *cluster.ApplicationView) string {
 		if p.Rules.Required {
 			word = "required "
 		}
-		missing = append(missing, word+p.Namespec.Process+" is "+p.Shown.String())
+		missing = append(missing, word+p.Namespec.Process+" is "+state.String())
 	}
 	if a.Major && a.Rules.Formula != nil {
 		return "operational_status is not met: " + strings.Join(missing, ", ")
