@@ -28,13 +28,15 @@ func (o *operations) locateMethod() rpc.Method {
 			view := o.nodes.View()
 			verdicts := doctor.ListVerdicts(view)
 			obstacles := view.FindObstacles()
+			hasPendingStart := listPendingStarts(view)
 			for _, app := range view.Applications {
 				if !app.Rules.Managed {
 					continue
 				}
 				isSequenced := view.OrdersStartOf(app.Name) &&
 					supvisors.RejectWithoutMajority(o.owners, view, cluster.StartApplication{Name: app.Name}) == nil
-				isRuled := view.CheckRequest(cluster.RunSequence{}) == nil && !slices.ContainsFunc(app.Processes, app.InConflict)
+				acceptsSequences := view.CheckRequest(cluster.RunSequence{}) == nil
+				isRuled := acceptsSequences && !slices.ContainsFunc(app.Processes, app.InConflict)
 				for _, p := range app.Processes {
 					if !p.IsReplica { // ops.replicas has their locations.
 						location := o.locateProcess(view, p)
@@ -42,6 +44,10 @@ func (o *operations) locateMethod() rpc.Method {
 						addStartRules(&location, view, p, obstacles[p.Namespec])
 						location.IsSequenced = isSequenced
 						location.IsPending = doctor.IsStartPending(verdicts[p.Namespec])
+						location.IsDesired = p.Desired && acceptsSequences
+						location.IsInterrupted = location.IsDesired && (hasPendingStart[p.Namespec] || isInterrupted(p))
+						location.Unreached = listUnreachedNodes(view, p)
+						location.NoMajority = o.explainMissingMajority(p)
 						locations = append(locations, location)
 					}
 				}
@@ -123,4 +129,42 @@ func locationDoubt(view *cluster.View, p *cluster.ProcessView) string {
 		}
 	}
 	return ""
+}
+
+// listPendingStarts returns the processes that some node starts after other starts or stops have finished.
+func listPendingStarts(view *cluster.View) map[process.Namespec]bool {
+	isPending := map[process.Namespec]bool{}
+	for _, node := range view.Instances {
+		for _, name := range node.Modes.PendingStarts {
+			isPending[name] = true
+		}
+	}
+	return isPending
+}
+
+// isInterrupted reports whether a process that should run is stopping, or is down without a failure of its own.
+func isInterrupted(p *cluster.ProcessView) bool {
+	return p.State == process.Stopping || p.IsStranded()
+}
+
+// listUnreachedNodes returns the nicks of the nodes that were lost while they ran a process. A node that was shut down
+// has stopped its processes, even if it counts as lost because it has not come back.
+func listUnreachedNodes(view *cluster.View, p *cluster.ProcessView) (nicks []string) {
+	for _, at := range p.Infos {
+		if at.Info.SpawnErrKind != process.SpawnErrNodeLost {
+			continue
+		}
+		if node := view.Instance(at.Identifier); node != nil && node.DownReason.IsUnplanned() && !view.IsHidden(node) {
+			nicks = append(nicks, cmp.Or(node.Nick, node.Identifier))
+		}
+	}
+	return nicks
+}
+
+// explainMissingMajority returns the value of [ops.ProcessLocation.NoMajority].
+func (o *operations) explainMissingMajority(p *cluster.ProcessView) string {
+	if o.owners == nil || !p.HoldsUpSequence() || !o.owners.Ownership(p.Namespec).Leased {
+		return ""
+	}
+	return o.owners.NoMajority()
 }

@@ -52,7 +52,7 @@ func (o *operations) runSequence(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, err
 	}
 	for _, name := range options.Names {
-		if err := supvisors.RejectWithoutMajority(o.owners, view, cluster.StartProcesses{Namespec: name}); err != nil {
+		if err := o.checkMajority(view, options.Verb, name); err != nil {
 			return nil, err
 		}
 	}
@@ -63,6 +63,14 @@ func (o *operations) runSequence(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, err
 	}
 	return append(o.sequenceEvents(ctx, reply.(cluster.SequenceResult)), refusals...), nil
+}
+
+// checkMajority returns a fault if this node lacks a majority, and the verb needs one for the named process.
+func (o *operations) checkMajority(view *cluster.View, verb ops.Verb, name string) error {
+	if verb == ops.Stop {
+		return supvisors.CheckStop(o.owners, view, process.ParseNamespec(name))
+	}
+	return supvisors.RejectWithoutMajority(o.owners, view, cluster.StartProcesses{Namespec: name})
 }
 
 // parseSequence checks the options of a call, and converts them into a request for the cluster.

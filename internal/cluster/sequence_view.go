@@ -9,6 +9,9 @@ func (v *View) OrdersStartOf(application string) bool {
 	return app != nil && app.HasStartSequence() && v.CheckRequest(RunSequence{}) == nil
 }
 
+// HoldsUpSequence reports whether the later programs of the start sequence need the process.
+func (p *ProcessView) HoldsUpSequence() bool { return p.description != nil && p.description.HoldsUp }
+
 // HasStartSequence reports whether the rules select and order the processes that start with the application.
 func (a *ApplicationView) HasStartSequence() bool {
 	isSequenced := func(p *ProcessView) bool { return p.Rules.StartSequence > 0 }

@@ -64,6 +64,7 @@ func stopProcess(ctx context.Context, c *control, in *invocation) error {
 		}
 		c.printf("%s stopped", name)
 	}
+	c.warnOfUnreachedNodes(ctx, names)
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 )
@@ -73,5 +74,19 @@ func (c *control) warnOfMissedMembers(ctx context.Context, in *invocation, chang
 	// A node that has left its cluster does not list itself, and has no members to reach.
 	if 0 < len(absent) && len(absent) < len(nodes) {
 		c.notef("warning: %s did not reach %s; supervisorctl nodes says why", in.name, strings.Join(absent, ", "))
+	}
+}
+
+// warnOfUnreachedNodes names the lost nodes that may still run a process that one of Supvisors' commands has stopped. It
+// prints nothing if the server cannot tell. The command stop gets the same warning from the daemon.
+func (c *control) warnOfUnreachedNodes(ctx context.Context, stopped []string) {
+	if len(stopped) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
+	defer cancel()
+	locations, _ := operation.Locate(ctx, c.callNode)
+	for _, sentence := range locations.DescribeUnreached(stopped) {
+		c.notef("warning: %s", sentence)
 	}
 }

@@ -46,10 +46,22 @@ type Location struct {
 	IsJob bool `xmlrpc:"job,omitempty"`
 	// IsPending is true if the process is down, and the cluster starts it now or after a wait.
 	IsPending bool `xmlrpc:"pending,omitempty"`
+	// IsDesired is true if the process should run, and the cluster can record a user's stop at present.
+	IsDesired bool `xmlrpc:"desired,omitempty"`
+	// IsInterrupted is true if the process should run, but a restart is stopping it, or it has lost or lacks a node.
+	IsInterrupted bool `xmlrpc:"interrupted,omitempty"`
+	// Unreached lists the nodes that were lost while they ran the process. The process may still run there.
+	Unreached []string `xmlrpc:"unreached,omitempty"`
+	// NoMajority explains why the responding node cannot get a lease for the process. It is set only for a required
+	// process whose failure halts the start sequence.
+	NoMajority string `xmlrpc:"no_majority,omitempty"`
 }
 
 // IsRemote reports whether the process runs, but not on the server.
 func (l Location) IsRemote() bool { return len(l.Running) > 0 && !slices.Contains(l.Running, l.Server) }
+
+// awaitsStart reports whether the process is down, and the cluster has already decided to start it.
+func (l Location) awaitsStart() bool { return l.IsPending && len(l.Running) == 0 }
 
 // LogNodes returns the nodes that have the current output of the process: where it runs, or else where it ran last.
 // It returns nil if that is only the server.
@@ -77,6 +89,17 @@ func (all Locations) Find(name string) (Location, bool) {
 // Names returns the sorted names of the processes that pass a filter.
 func (all Locations) Names(keep func(Location) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !keep(all[name]) })
+}
+
+// selectedBy returns the sorted names of the processes that "all", "group:*" or a process name selects.
+func (all Locations) selectedBy(word string) []string {
+	if IsSelection(word) {
+		return all.Names(func(l Location) bool { return Selects(word, shortName(l.Group, l.Name)) })
+	}
+	if _, isManaged := all.Find(word); isManaged {
+		return []string{process.ParseNamespec(word).String()}
+	}
+	return nil
 }
 
 // IsApplication reports whether a word is the bare name of a managed application, and not also the name of a process.

@@ -36,6 +36,8 @@ type operation struct {
 	restarted []ops.Event
 	// withdrawals has, by process, the results of withdrawStarts that have not been reported yet.
 	withdrawals map[string]rpc.Fault
+	// withdrawn lists the processes for which withdrawStarts has sent a stop to the cluster.
+	withdrawn []string
 
 	hasFailed bool
 	// observerErr is the first error of Runner.Observe.
@@ -57,6 +59,10 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 			return err
 		}
 	}
+	names, err = o.refuseWithoutMajority(ctx, verb, names)
+	if err != nil {
+		return err
+	}
 	switch {
 	case verb != ops.Restart:
 		a := actions[verb]
@@ -66,6 +72,9 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 		err = o.restartRolling(ctx, names)
 	default:
 		err = o.restart(ctx, names)
+	}
+	if verb == ops.Stop && err == nil {
+		o.warnOfUnreachedNodes(names)
 	}
 	return cmp.Or(err, o.observerErr)
 }
@@ -120,8 +129,7 @@ func (o *operation) actOnSelection(ctx context.Context, a action, word string) e
 	err = o.actOnMany(ctx, a, a.groupMethod, append([]any{group}, a.args...)...)
 	if faultCode(err) == rpc.BadName {
 		// The group is known if the stop has withdrawn the start of a process that only other nodes have.
-		isWithdrawn := func(l Location) bool { return l.Group == group && l.IsPending }
-		if a.verb != ops.Stop || o.isOnOneNode() || len(o.locations.Names(isWithdrawn)) == 0 {
+		if !o.hasWithdrawn(word) {
 			o.reportNoGroup(a, group)
 		}
 		return nil
@@ -163,6 +171,9 @@ func (o *operation) actOnOne(ctx context.Context, a action, name string) error {
 	result, err := o.callRoute(ctx, a, r)
 	if err != nil {
 		return err
+	}
+	if result.Code == rpc.BadName && o.hasWithdrawn(name) { // Only other nodes have the process.
+		result.Fault = *rpc.NewFault(rpc.NotRunning, name)
 	}
 	kind := ops.EventResult
 	switch result.Code {
@@ -207,6 +218,10 @@ func (o *operation) reject(a action, r route) {
 
 func (o *operation) notef(format string, args ...any) {
 	o.emit(ops.Event{Kind: ops.EventNote, Status: rpc.Success, Text: fmt.Sprintf(format, args...)})
+}
+
+func (o *operation) warnf(format string, args ...any) {
+	o.emit(ops.Event{Kind: ops.EventWarning, Status: rpc.Success, Text: "warning: " + fmt.Sprintf(format, args...)})
 }
 
 func (o *operation) advisef(format string, args ...any) {

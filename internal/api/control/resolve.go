@@ -50,7 +50,8 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 	known, err := localNames(ctx, o.runner.Call, o.node)
 	// Managed processes and replicas on other nodes are added, because the server may lack them.
 	isElsewhere := func(l Location) bool {
-		return l.IsRemote() || verb == ops.Stop && l.IsPending || slices.Contains(o.namedApplications, l.Group)
+		mayStartLater := l.IsPending || l.IsDesired
+		return l.IsRemote() || verb == ops.Stop && mayStartLater || slices.Contains(o.namedApplications, l.Group)
 	}
 	for _, name := range append(o.locations.Names(isElsewhere), o.replicas.Names()...) {
 		if !o.isOnOneNode() && !slices.Contains(known, name) {

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -10,14 +11,15 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// withdrawStarts sends a stop to the cluster for the named processes that are down and have a pending start, which
-// Supervisor's methods would leave alone. It must precede the other stops, because the end of a step lets the next
+// withdrawStarts sends a stop to the cluster for the named processes that it would otherwise start later. Supervisor's
+// methods would record no stop for them. It must precede the other stops, because the end of a step lets the next
 // process start. The word "all" selects no such process, because it means those that run on one node.
 func (o *operation) withdrawStarts(ctx context.Context, words []string) error {
-	names := o.locations.Names(func(l Location) bool {
-		isNamed := func(word string) bool { return word != "all" && Selects(word, shortName(l.Group, l.Name)) }
-		return l.IsPending && len(l.Running) == 0 && slices.ContainsFunc(words, isNamed)
-	})
+	var names []string
+	for _, word := range words {
+		names = append(names, o.selectWithdrawals(word)...)
+	}
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if len(names) > 0 && o.isOnOneNode() {
 		local, err := localNames(ctx, o.runner.Call, o.node)
 		if err != nil {
@@ -30,6 +32,7 @@ func (o *operation) withdrawStarts(ctx context.Context, words []string) error {
 		group := process.ParseNamespec(name).Group
 		byGroup[group] = append(byGroup[group], name)
 	}
+	o.withdrawn = names
 	o.withdrawals = map[string]rpc.Fault{}
 	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
 		if err := o.withdrawInGroup(ctx, byGroup[group]); err != nil {
@@ -37,6 +40,35 @@ func (o *operation) withdrawStarts(ctx context.Context, words []string) error {
 		}
 	}
 	return nil
+}
+
+// selectWithdrawals returns the processes of one word whose stop has to go to the cluster.
+func (o *operation) selectWithdrawals(word string) []string {
+	if word == "all" {
+		return nil
+	}
+	selected := o.locations.selectedBy(word)
+	// Like Supervisor's client, a user may stop a group in order to remove it and add it again. That is an update, after
+	// which a program that had failed must start. It is a real stop if the cluster was about to start a part of the group.
+	willStart := func(name string) bool { return o.locations[name].IsPending || o.locations[name].IsInterrupted }
+	mayBeUpdate := IsSelection(word) && !o.isInNamedApplication(word) && !slices.ContainsFunc(selected, willStart)
+	// The stop of a whole application reaches the cluster anyway.
+	isRecordedLater := IsSelection(word) && o.followsSequence(stopAction, word)
+	needsWithdrawal := func(name string) bool {
+		l := o.locations[name]
+		switch {
+		case l.awaitsStart():
+			return true
+		case mayBeUpdate, isRecordedLater, o.routeOf(stopAction, name).rejection != "":
+			return false
+		case len(l.Running) == 0:
+			return l.IsDesired
+		}
+		// The cluster stops every copy, so the command must not be meant for only one node or one copy.
+		isInReach := !o.isOnOneNode() || l.Running[0] == cmp.Or(o.node, l.Server)
+		return l.IsInterrupted && len(l.Running) == 1 && isInReach
+	}
+	return slices.DeleteFunc(selected, func(name string) bool { return !needsWithdrawal(name) })
 }
 
 // withdrawInGroup withdraws the starts of processes of one application, and adds the results to o.withdrawals.
@@ -54,15 +86,24 @@ func (o *operation) withdrawInGroup(ctx context.Context, names []string) error {
 		result = rpc.Fault{Code: ops.StatusIncomplete, Text: "its start is still pending: " + faultReason(err)}
 	}
 	for _, name := range names {
-		o.withdrawals[name] = result
-	}
-	// The cluster has a result only for a process that it has refused, or that had started meanwhile.
-	for _, e := range events {
-		if e.IsFailure() {
-			o.withdrawals[e.Name] = *e.Fault()
+		// Unless a start was under way, the result comes from Supervisor's method, which says "not running".
+		switch l := o.locations[name]; {
+		case l.awaitsStart():
+			o.withdrawals[name] = result
+		case result.Code == ops.StatusIncomplete:
+			o.warnf("the cluster may start %s again: %s", name, faultReason(err))
 		}
 	}
+	// The cluster has a result only for a process that it has refused, or that was up.
+	for _, e := range events {
+		o.withdrawals[e.Name] = *e.Fault()
+	}
 	return nil
+}
+
+// hasWithdrawn reports whether withdrawStarts has acted on a process that a word selects.
+func (o *operation) hasWithdrawn(word string) bool {
+	return slices.ContainsFunc(o.withdrawn, func(name string) bool { return Selects(word, name) })
 }
 
 // reportWithdrawals reports the results of withdrawStarts for the processes that a word selects, and whether there were

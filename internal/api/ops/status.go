@@ -86,6 +86,15 @@ type ProcessLocation struct {
 	IsJob bool `xmlrpc:"job,omitempty"`
 	// IsPending is true if the process is down, and the cluster starts it now or after a wait.
 	IsPending bool `xmlrpc:"pending,omitempty"`
+	// IsDesired is true if the process should run, and the cluster can record a user's stop at present.
+	IsDesired bool `xmlrpc:"desired,omitempty"`
+	// IsInterrupted is true if the process should run, but a restart is stopping it, or it has lost or lacks a node.
+	IsInterrupted bool `xmlrpc:"interrupted,omitempty"`
+	// Unreached lists the nodes that were lost while they ran the process. The process may still run there.
+	Unreached []string `xmlrpc:"unreached,omitempty"`
+	// NoMajority explains why the responding node cannot get a lease for the process. It is set only for a required
+	// process whose failure halts the start sequence.
+	NoMajority string `xmlrpc:"no_majority,omitempty"`
 }
 
 // Namespec returns the full name of the process.

@@ -1,0 +1,38 @@
+package control
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// DescribeUnreached returns a sentence for each node that was lost while it ran a process that the words select. A stop
+// does not reach such a node, and the cluster forgets the stop if the node returns with the process running.
+func (all Locations) DescribeUnreached(words []string) (sentences []string) {
+	byNode := map[string][]string{}
+	for _, name := range all.Names(func(l Location) bool { return len(l.Unreached) > 0 }) {
+		if !slices.ContainsFunc(words, func(word string) bool { return Selects(word, name) }) {
+			continue
+		}
+		for _, node := range all[name].Unreached {
+			byNode[node] = append(byNode[node], name)
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		sentences = append(sentences, fmt.Sprintf("the stop did not reach %s, which is lost and may still run %s; "+
+			"check again when that node is back", node, strings.Join(byNode[node], ", ")))
+	}
+	return sentences
+}
+
+// warnOfUnreachedNodes warns of the lost nodes that a stop has missed. A stop of "all" or on chosen nodes is not meant
+// for other nodes.
+func (o *operation) warnOfUnreachedNodes(words []string) {
+	if o.isOnOneNode() || slices.Contains(words, "all") {
+		return
+	}
+	for _, sentence := range o.locations.DescribeUnreached(words) {
+		o.warnf("%s", sentence)
+	}
+}
