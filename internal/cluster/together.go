@@ -108,7 +108,9 @@ func (j *startJob) isLosingHome() bool {
 	if j.home == nil {
 		return false
 	}
-	remaining := matching(j.home.nodes, func(n *node) bool { return n.state == InstanceRunning || n.state == InstanceFailed })
+	// A node is FAILED until the jobs have reacted to its loss.
+	isRemaining := func(n *node) bool { return n.state == InstanceRunning || n.state == InstanceFailed }
+	remaining := matching(j.home.nodes, isRemaining)
 	return len(remaining) > 0 && !slices.ContainsFunc(remaining, func(n *node) bool { return n.shutdown == nil })
 }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# With restore_state, a user has started a program that has rules but no start_sequence. The daemon is killed, and the next one
-# stops the leftover. The user's start must survive. With CONTROL=1, the program dies with the daemon.
+# With restore_state, a user has started a program that has rules but no start_sequence. The daemon is killed, and
+# the next one stops the leftover. The user's start must survive. With CONTROL=1, the program dies with the daemon.
 # weight: 1
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../starts.bash"

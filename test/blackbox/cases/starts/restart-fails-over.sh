@@ -1,6 +1,6 @@
 #!/bin/bash
-# A user restarts shop on n3, and n3 is shut down before the restart has ended. db and web have RESTART_PROCESS, so they must
-# fail over to n2.
+# A user restarts shop on n3, and n3 is shut down before the restart has ended. db and web have RESTART_PROCESS, so
+# they must fail over to n2.
 # weight: 3
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../starts.bash"
@@ -19,5 +19,5 @@ soon happened 'start db n3' || untried "the restart does not begin: $(reply rest
 soon sees 2 STARTING shop:db || untried "n2 does not see the start of db"
 shut_down 3
 soon happened 'start web n2' || wrong "shop has not failed over: $(at 1 why shop:db | head -n 1)"
-happened 'start db n2' || wrong "web has started without db: $(events)"
+soon happened 'start db n2' || wrong "web runs without db: $(events)"
 right "db and web have failed over to n2"

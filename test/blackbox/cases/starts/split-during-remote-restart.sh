@@ -25,7 +25,11 @@ status=$?
 rm "$d/3/unready"
 kill -CONT "$node3"
 [ $status = 0 ] || wrong "web does not fail over to n2: $(events)"
-copies() { for n in 1 2 3; do at "$n" status --nodes "n$n" "shop:$1" | grep -qE 'RUNNING|STARTING' && echo "n$n"; done | xargs; }
+copies() {
+	for n in 1 2 3; do
+		at "$n" status --nodes "n$n" "shop:$1" | grep -qE 'RUNNING|STARTING' && echo "n$n"
+	done | xargs
+}
 runs_once() { settled && [[ $(copies db) == n? && $(copies web) == n? ]]; }
 soon runs_once || wrong "after the return of n3, db runs on '$(copies db)', and web on '$(copies web)'"
 right "db and web run once"
