@@ -231,10 +231,16 @@ func (c *Core) possibleNodes(p *proc) []*node {
 // placeStart returns the node for a ticket, or nil and the reasons. It prefers the hosts that wait for no step.
 func (c *Core) placeStart(t *ticket, obstacles []plan.Obstacle) (*node, rejections) {
 	p, j := t.proc, t.proc.app.startJob
-	if p.app.staysTogether() && j.home == nil {
+	untried := combineFilters(triedFilter(t), barredFilter(obstacles))
+	if t.isForHost() {
+		// The host may be that of a later application, so the home of the step's own application does not matter.
+		t.node = nil
+		return c.chooseNode(t.limit(c.nodes), rules.Config, p.rules.ExpectedLoad, untried, c.runningFilter,
+			configuredFilter(p))
+	}
+	if p.app.staysTogether() && (j.home == nil || j.mustLeaveHome(obstacles)) {
 		c.placeTogether(t, obstacles)
 	}
-	untried := combineFilters(triedFilter(t), barredFilter(obstacles))
 	if t.OnlyOn != "" {
 		return c.placeOnGivenNode(t, untried)
 	}

@@ -26,6 +26,7 @@ type localWork struct {
 	// awaitStrategy and stopping name applications; see the fields AwaitsStrategy and IsStopping of plan.Application.
 	awaitStrategy, stopping []string
 	tried                   map[string][]process.Namespec
+	failedAttempts          map[string][]plan.Attempt
 	isSettled               bool
 	// voters is the value of Core.leaseVoters.
 	voters []string
@@ -80,6 +81,12 @@ func (c *Core) describeLocalWork() localWork {
 			}
 			work.tried[j.app.name] = j.tried
 		}
+		if len(j.failedAttempts) > 0 {
+			if work.failedAttempts == nil {
+				work.failedAttempts = map[string][]plan.Attempt{}
+			}
+			work.failedAttempts[j.app.name] = j.failedAttempts
+		}
 	}
 	return work
 }
@@ -96,6 +103,7 @@ func (s *planSource) assemble() *plan.Cluster {
 	for i, app := range s.apps {
 		input.Applications[i] = *app
 		input.Applications[i].Tried = s.tried[app.Name]
+		input.Applications[i].FailedAttempts = s.failedAttempts[app.Name]
 	}
 	// find returns an unused value for an application that is not part of the input.
 	var unused plan.Application
@@ -272,6 +280,7 @@ func (c *Core) describeProcess(p *proc) *plan.Process {
 		StopsAllOnFailure:     p.rules.RunningFailure == rules.RunningFailureStopApplication,
 		NeedsLease:            p.rules.Partition == rules.Quorum,
 		IsStep:                p.isStep(),
+		Scope:                 p.rules.Scope,
 		IsManualTask:          p.runsOnce(),
 		Want:                  c.describeIntent(p),
 		Shown:                 p.displayState(),

@@ -66,8 +66,7 @@ func (c *Core) obeyVerdict(t *ticket, v plan.Verdict) (hasChanged bool) {
 		c.launch(t, v.Obstacles)
 		return !t.IsUnderWay || t.proc.ticket != t
 	case v.Reason == plan.NeedsStep:
-		c.issueSteps(t, v.Steps)
-		return true
+		return c.issueSteps(t, v.Steps)
 	case v.IsUnwatched:
 		return c.watchBlocker(t, c.find(v.Blocker.Name))
 	}
@@ -107,18 +106,33 @@ func (c *Core) watchBlocker(t *ticket, blocker *proc) bool {
 	return true
 }
 
-// issueSteps issues the tickets for the steps that have to run before t.
-func (c *Core) issueSteps(t *ticket, runs []plan.StepRun) {
+// issueSteps issues the tickets for the steps that have to run before t. It reports whether that may change any
+// verdict.
+func (c *Core) issueSteps(t *ticket, runs []plan.StepRun) (hasChanged bool) {
 	for _, run := range runs {
-		step := newTicket(c.find(run.Step.Name), plan.Step, t.cause)
-		step.HasBegun = true
-		step.mayBeSurplus = t.mayBeSurplus
-		if run.Node != nil {
-			step.limitedTo = run.Node.Nick
+		p := c.find(run.Step.Name)
+		if p.isHostStep() && p.ticket != nil && p.ticket.occupiesStep() {
+			continue // The host gets its turn when that ticket has ended.
 		}
-		t.proc.app.startJob.noteTried(step.proc)
+		hasChanged = true
+		nick := ""
+		if run.Node != nil {
+			nick = run.Node.Nick
+		}
+		step := newStepTicket(p, nick, t.cause)
+		step.mayBeSurplus = t.mayBeSurplus
+		t.proc.app.startJob.noteTried(p)
 		c.issue(step)
 	}
+	return hasChanged
+}
+
+// newStepTicket returns a ticket that runs a step for other processes. With an empty nick, the rules choose the node.
+func newStepTicket(step *proc, nick string, cause Cause) *ticket {
+	t := newTicket(step, plan.Step, cause)
+	t.HasBegun = true
+	t.limitedTo = nick
+	return t
 }
 
 // launch chooses a node for a ticket whose verdict is Start, and orders the start unless that node has an obstacle.
@@ -216,6 +230,7 @@ func (c *Core) withdrawTicket(t *ticket) (hasEnded bool) {
 	case reason == plan.StepFailed:
 		c.log(Warn, "process %s does not start: %s", p.ns, t.verdict)
 		c.applyStartingFailure(t)
+		c.applyHostStepFailure(t)
 	}
 	return true
 }

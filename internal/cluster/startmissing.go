@@ -20,7 +20,8 @@ type StartMissing struct {
 	Scope []string
 	// Also lists processes in Scope that should run although the rules do not start them. A user's stop wins over it.
 	Also []process.Namespec
-	// Node is the nick of the only node on which processes may start. It is empty for any node.
+	// Node is the nick of the only node on which processes may start. It is empty for any node. A step with the
+	// step_scope HOST that Also lists runs on this node even if it has finished elsewhere; see lacksHostStep.
 	Node string
 	// IsByUser is true if a user has asked for the starts, and not a roll-out. Node must then be empty.
 	IsByUser bool
@@ -124,6 +125,9 @@ func (c *Core) planRequest(r *missingRequest, app *application) {
 			t := newTicket(p, plan.Rollout, r.cause)
 			t.limitedTo = r.Node
 			c.issue(t)
+			r.attempted = append(r.attempted, p.ns)
+		} else if r.Node != "" && slices.Contains(r.Also, p.ns) && c.lacksHostStep(c.nodeByNick(r.Node), p) {
+			c.issue(newStepTicket(p, r.Node, r.cause))
 			r.attempted = append(r.attempted, p.ns)
 		}
 	}

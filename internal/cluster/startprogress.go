@@ -227,11 +227,12 @@ func (p *proc) precedesRunning(other *proc) bool {
 // applyStartingFailure applies the starting_failure_strategy of a required process, whose ticket has ended.
 func (c *Core) applyStartingFailure(t *ticket) {
 	p, later := t.proc, waitingAfter(t)
-	if !p.holdsUpSequence() {
+	// The later processes may find another host; see applyHostStepFailure.
+	if !p.holdsUpSequence() || p.isHostStep() {
 		return
 	}
 	stops := p.rules.StartingFailure == rules.StartingFailureStop
-	if t.IsRepeat && len(c.describeProcess(p).Nodes) == 1 {
+	if t.IsRepeat && c.describeProcess(p).IsPinnedStep() {
 		// The step has failed to prepare its host. Repairs can use other hosts, and the running processes continue
 		// unless a sequence has waited for the step.
 		later = matching(later, func(other *ticket) bool { return other.IsCold() })

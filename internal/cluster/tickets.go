@@ -102,6 +102,8 @@ type startProgress struct {
 	started []*ticket
 	// tried is the value of plan.Application.Tried. Views share it, so it is replaced and not modified.
 	tried []process.Namespec
+	// failedAttempts is the value of plan.Application.FailedAttempts. Views share it too.
+	failedAttempts []plan.Attempt
 	// stopAfter is true if a required program with starting_failure_strategy STOP has failed, so the application
 	// must be stopped when the starts that are under way have ended.
 	stopAfter bool
@@ -240,7 +242,7 @@ func (c *Core) issue(t *ticket) {
 	if needsAssignment && (t.Kind > plan.Created || c.isDesired(p)) {
 		c.assignNumbered(p.app)
 	}
-	t.IsRepeat = p.isStep() && c.isDone(p) && (t.Kind.IsAutomatic() || t.Kind == plan.Step)
+	t.IsRepeat = p.isStep() && c.isDone(p) && (t.Kind.IsAutomatic() || t.Kind == plan.Step) || t.isForHost()
 	t.OverridesFreeze = p.frozen != nil && t.cause.Kind == ByRequest && !t.isInherited
 	// A user's request has already replaced the record of an earlier stop. A roll-out and a Step ticket leave that
 	// record in place, so they have to override it.
@@ -295,6 +297,9 @@ func (c *Core) endTicket(t *ticket) {
 	hadItsTurn := t.IsUnderWay || t.IsRetry || t.Kind == plan.Step
 	if hadItsTurn && (p.isStep() && !t.ignoresExit || isStillStarting) {
 		p.app.startJob.noteTried(p)
+	}
+	if hadItsTurn && p.isHostStep() && !t.ignoresExit {
+		c.noteFailedAttempts(t)
 	}
 	c.starter.remove(t)
 }

@@ -23,7 +23,7 @@ type home struct {
 // reserves a node for each ticket of that sequence.
 func (c *Core) placeTogether(first *ticket, obstacles []plan.Obstacle) {
 	j := first.proc.app.startJob
-	waiting := matching(j.tickets, func(t *ticket) bool { return t.HasBegun && !t.IsUnderWay })
+	waiting := matching(j.tickets, func(t *ticket) bool { return t.HasBegun && !t.IsUnderWay && !t.isForHost() })
 	slices.SortStableFunc(waiting, func(a, b *ticket) int {
 		return cmp.Compare(a.Position(a.proc.rules.StartSequence), b.Position(b.proc.rules.StartSequence))
 	})
@@ -42,6 +42,18 @@ func (c *Core) placeTogether(first *ticket, obstacles []plan.Obstacle) {
 				triedFilter(t), configuredFilter(t.proc))
 		}
 	}
+}
+
+// mustLeaveHome reports whether a host step has failed on the home before anything else has started there.
+func (j *startJob) mustLeaveHome(obstacles []plan.Obstacle) bool {
+	isBarred := func(n *node) bool {
+		o := findObstacle(obstacles, n)
+		return o.IsBarred() && o.Step.Scope == rules.HostScope
+	}
+	isPlaced := func(p *proc) bool {
+		return !p.isHostStep() && (p.state.IsRunning() || p.ticket != nil && p.ticket.IsUnderWay)
+	}
+	return slices.ContainsFunc(j.home.nodes, isBarred) && !slices.ContainsFunc(j.app.procs, isPlaced)
 }
 
 // findGivenNick returns the nick of the node that one of the tickets names, or on which an update has replaced its
@@ -89,7 +101,9 @@ func (c *Core) chooseHome(j *startJob, nick string, strategy rules.StartingStrat
 func (c *Core) colocatedNodes(app *application, nodes []*node) []*node {
 	var there []*node
 	for _, p := range app.unreplicated() {
-		there = append(there, p.upNodes()...)
+		if !p.isHostStep() { // Such a step may be preparing another host for a later application.
+			there = append(there, p.upNodes()...)
+		}
 	}
 	with := matching(nodes, func(n *node) bool {
 		return c.runningFilter(n) == "" && slices.ContainsFunc(there, func(m *node) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// Ordinary is a short scenario in which commands and reboots do not wait for an idle cluster. It checks these
+// Ordinary is a short scenario in which commands, drains and reboots do not wait for an idle cluster. It checks these
 // invariants:
 //
 //   - The cluster starts no program while an earlier required step runs.
@@ -18,6 +18,8 @@ import (
 //   - At rest, the reboot of a node that has never run anything starts nothing that has not failed.
 //   - No step runs unless a user or the rules have started its application.
 //   - At rest, the services that ran before a daemon was killed come back, each on one node.
+//   - With the step_scope CLUSTER, a step that has succeeded runs again only if a user asks for it.
+//   - With the step_scope HOST, web starts on a node that may run the step only after the step has succeeded there.
 type Ordinary struct {
 	Seed  uint64
 	Quiet bool
@@ -27,6 +29,7 @@ type Ordinary struct {
 type ordinaryRun struct {
 	*World
 	choices *rand.Rand
+	step    ordinaryStep
 	// isStepWanted is true once a user or the rules have asked for the migration.
 	isStepWanted bool
 	// isOutOfOrder is true once a user has started web or the migration alone, which need not follow the sequence.
@@ -43,22 +46,27 @@ type ordinaryRun struct {
 	endsWithStop bool
 }
 
+const ordinaryStepTime = 20 * time.Second
+
 var ordinaryPrograms = []Program{
 	{Group: "shop", Name: "db", StartSecs: 5, StopDuration: 3 * time.Second},
-	{Group: "shop", Name: "migrate", ExitsAfter: 20 * time.Second},
+	{Group: "shop", Name: "migrate", ExitsAfter: ordinaryStepTime},
 	{Group: "shop", Name: "web", StartSecs: 2, StopDuration: 3 * time.Second},
 }
 
-func ordinaryRules(rnd *rand.Rand, position int) string {
+func ordinaryRules(rnd *rand.Rand, position int, step ordinaryStep) string {
 	service := func(name string, sequence int, nodes string) string {
 		strategy := pick(rnd, rules.RunningFailureContinue, rules.RunningFailureRestartProcess)
 		return fmt.Sprintf("<program name=%q>%s%s%s%s</program>", name, element("start_sequence", sequence),
 			element("identifiers", nodes), element("required", rnd.IntN(2) == 0), element("running_failure_strategy", strategy))
 	}
 	db := service("db", 1, pick(rnd, "n2", "n3", "n2,n3"))
-	migrate := `<program name="migrate">` + element("start_sequence", 2) +
-		element("identifiers", pick(rnd, "n3", "n3,n2", "n1,n2,n3")) + element("wait_exit", true) +
-		element("required", true) + "</program>"
+	scope := ""
+	if step.scope != rules.AutoScope {
+		scope = element("step_scope", step.scope)
+	}
+	migrate := `<program name="migrate">` + element("start_sequence", 2) + element("identifiers", step.nodes) +
+		element("wait_exit", true) + element("required", true) + scope + "</program>"
 	web := service("web", 3, pick(rnd, "n1,n2,n3,n4", "n2,n1,n3,n4"))
 	return `<application name="shop">` + element("start_sequence", position) + "<programs>" + db + migrate + web +
 		"</programs></application>"
@@ -68,12 +76,17 @@ func ordinaryRules(rnd *rand.Rand, position int) string {
 func (s Ordinary) Run() (*World, error) {
 	rnd := rand.New(rand.NewPCG(s.Seed, 99))
 	position := pick(rnd, 0, 1)
-	text := ordinaryRules(rnd, position)
+	step := ordinaryStep{
+		scope: pick(rnd, rules.AutoScope, rules.AutoScope, rules.ClusterScope, rules.HostScope),
+		nodes: pick(rnd, "n3", "n3,n2", "n1,n2,n3"),
+	}
+	text := ordinaryRules(rnd, position, step)
 	core := cluster.Config{Rules: lazyRules(text)(), Strict: true, Conciliation: rules.ConciliationUser}
 	core.Sync[rules.SyncStrict] = true
 	r := &ordinaryRun{
 		World:        New(Config{Seed: s.Seed, Core: core, Nodes: []string{"n1", "n2", "n3", "n4"}, Programs: ordinaryPrograms}),
 		choices:      rnd,
+		step:         step,
 		isStepWanted: position > 0,
 	}
 	r.quiet = s.Quiet
@@ -101,7 +114,7 @@ func (s Ordinary) Run() (*World, error) {
 	return r.World, nil
 }
 
-// act sends a command to a node, lets the migration fail, or reboots the node.
+// act sends a command to a node, lets the migration fail, or drains, undrains or reboots the node.
 func (r *ordinaryRun) act(n *Node) {
 	ask := func(request cluster.Request) {
 		if n.modes.State == cluster.Operation {
@@ -109,16 +122,21 @@ func (r *ordinaryRun) act(n *Node) {
 			n.SendRequest(request)
 		}
 	}
-	switch r.choices.IntN(8) {
+	switch r.choices.IntN(10) {
 	case 0, 1:
 		r.isStepWanted = true
+		r.step.noteRequest()
 		ask(cluster.RestartApplication{Name: "shop"})
 	case 2:
 		ask(cluster.StopApplication{Name: "shop"})
 	case 3:
 		name := pick(r.choices, "db", "web", "migrate")
 		r.isOutOfOrder = r.isOutOfOrder || name != "db"
-		r.isStepWanted = r.isStepWanted || name == "migrate"
+		isHostStepNeeded := name == "web" && r.step.scope == rules.HostScope
+		r.isStepWanted = r.isStepWanted || name == "migrate" || isHostStepNeeded
+		if name == "migrate" {
+			r.step.noteRequest()
+		}
 		r.hasRetriedStep = r.hasRetriedStep || name == "migrate" && r.hasStepFailed
 		ask(cluster.StartProcesses{Namespec: "shop:" + name})
 	case 4:
@@ -128,6 +146,12 @@ func (r *ordinaryRun) act(n *Node) {
 		}
 	case 5, 6:
 		r.reboot(n, false)
+	case 7, 8:
+		if n.availability == cluster.Serving {
+			n.drain()
+		} else {
+			n.SetAvailability(cluster.Serving)
+		}
 	default:
 		r.cutPowerOrKillDaemon(n)
 	}
@@ -149,8 +173,11 @@ func (r *ordinaryRun) checkSpawn(n *Node, ch *child) {
 	r.hasUsedSpare = r.hasUsedSpare || n.label == "n4"
 	isStep := name == "migrate"
 	hasFailed := isStep && r.hasStepFailed || name == "web" && r.hasRetriedStep
+	r.checkScope(n, ch)
+	// A step with the scope HOST may be preparing another host.
+	followsStep := name == "web" && !r.isOutOfOrder && r.step.scope != rules.HostScope
 	switch {
-	case name == "web" && !r.isOutOfOrder && len(r.nodesRunning("shop:migrate")) > 0:
+	case followsStep && len(r.nodesRunning("shop:migrate")) > 0:
 		r.violate("web starts on %s while its migration runs", n.label)
 	case isStep && !r.isStepWanted:
 		r.violate("the migration starts on %s, although neither a user nor the rules have asked for it", n.label)

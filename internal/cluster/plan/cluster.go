@@ -47,6 +47,9 @@ type Application struct {
 	// Tried lists the processes that the present tickets have already waited for, or have caused to run. The tickets
 	// neither wait for these processes nor run them again, which prevents loops.
 	Tried []process.Namespec
+	// FailedAttempts takes the place of Tried for host steps, which the same tickets may need on several nodes. It lists
+	// the attempts that have ended without success since the present tickets were issued.
+	FailedAttempts []Attempt
 
 	// IsStopping is true while any node stops processes of the application.
 	IsStopping bool
@@ -61,6 +64,12 @@ type Application struct {
 	IsRollingOut bool
 }
 
+// An Attempt is one try to run a host step on the node with the ID Node.
+type Attempt struct {
+	Step process.Namespec
+	Node string
+}
+
 func (a *Application) staysTogether() bool  { return a.Distribution != rules.AllInstances }
 func (a *Application) staysOnOneNode() bool { return a.Distribution == rules.SingleInstance }
 
@@ -70,6 +79,8 @@ type Process struct {
 	// Sequence is the start_sequence of the process. It is 0 for a process outside the sequence.
 	Sequence int
 	IsStep   bool
+	// Scope is the step_scope of a step.
+	Scope rules.StepScope
 	// HoldsUp is true if the later processes must not start without this one: it is required, and its
 	// starting_failure_strategy is not CONTINUE. The comments in this package call such a process required.
 	HoldsUp bool
@@ -158,8 +169,15 @@ func (p *Process) isMissing() bool { return (p.isDesired() || p.Want == WantDefe
 
 func (p *Process) isStoppedByUser() bool { return p.Want == WantStop || p.Want == WantPause }
 
-// isPinnedStep reports whether the process is a step that only one node may run.
-func (p *Process) isPinnedStep() bool { return p.IsStep && len(p.Nodes) == 1 }
+func (p *Process) isHostStep() bool { return p.IsStep && p.Scope == rules.HostScope }
+
+// IsPinnedStep reports whether the process is a step without a step_scope that only one node may run.
+func (p *Process) IsPinnedStep() bool {
+	return p.IsStep && p.Scope == rules.AutoScope && len(p.Nodes) == 1
+}
+
+// preparesHosts reports whether the process is a step that the later applications on its hosts need too.
+func (p *Process) preparesHosts() bool { return p.isHostStep() || p.IsPinnedStep() }
 
 // LastPosition comes after every start_sequence.
 const LastPosition = 1<<31 - 1

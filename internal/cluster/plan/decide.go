@@ -9,8 +9,25 @@ import (
 
 // Decide returns the verdicts for all applications that have a ticket or lack a process, in start order. [AtRest] gives
 // the verdict for a process of any other application. The verdicts point into c, which Decide does not modify.
-func Decide(c *Cluster) (verdicts []Verdict) {
-	visitApplications(c, func(s *scope) {
+func Decide(c *Cluster) []Verdict {
+	queues := findQueueHeads(c.Applications)
+	verdicts := listVerdicts(c, queues)
+	if len(queues) > 0 && hasWaitCycle(verdicts) {
+		return listVerdicts(c, nil)
+	}
+	return verdicts
+}
+
+// listVerdicts returns the verdicts that follow from the given queues. With nil, no ticket waits in a queue.
+func listVerdicts(c *Cluster, queues map[string]queueHead) (verdicts []Verdict) {
+	size := 0
+	for i := range c.Applications {
+		if app := &c.Applications[i]; app.needsDecision() {
+			size += len(app.Processes)
+		}
+	}
+	verdicts = slices.Grow(verdicts, size)
+	visitApplications(c, queues, func(s *scope) {
 		for i := range s.entries {
 			s.entries[i].verdict.Process = s.entries[i].Process
 			verdicts = append(verdicts, s.entries[i].verdict)
@@ -27,7 +44,7 @@ func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Name
 		return nil
 	}
 	obstacles := map[process.Namespec][]Obstacle{}
-	visitApplications(c, func(s *scope) {
+	visitApplications(c, findQueueHeads(c.Applications), func(s *scope) {
 		if len(s.entries) == 0 {
 			s.loadEntries()
 		}
@@ -49,8 +66,8 @@ func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Name
 }
 
 // visitApplications decides about each application in start order, and passes it to visit.
-func visitApplications(c *Cluster, visit func(*scope)) {
-	d := &decision{Cluster: c, nodes: make(map[string]*Node, len(c.Nodes)), queues: findQueueHeads(c.Applications)}
+func visitApplications(c *Cluster, queues map[string]queueHead, visit func(*scope)) {
+	d := &decision{Cluster: c, nodes: make(map[string]*Node, len(c.Nodes)), queues: queues}
 	for i := range c.Nodes {
 		d.nodes[c.Nodes[i].ID] = &c.Nodes[i]
 	}
@@ -134,9 +151,14 @@ func (e *entry) isLive() bool {
 // isUndecided reports whether the entry has a ticket to which no check has objected so far.
 func (e *entry) isUndecided() bool { return e.ticket != nil && !e.verdict.objects() }
 
+// needsDecision reports whether the application has a ticket or lacks a process.
+func (a *Application) needsDecision() bool {
+	return len(a.Tickets) > 0 || slices.ContainsFunc(a.Processes, (*Process).isMissing)
+}
+
 func (d *decision) decideApplication(app *Application) *scope {
 	s := &scope{decision: d, app: app}
-	if len(app.Tickets) == 0 && !slices.ContainsFunc(app.Processes, (*Process).isMissing) {
+	if !app.needsDecision() {
 		return s
 	}
 	groups := s.loadEntries()

@@ -16,12 +16,20 @@
 //
 // The package does not choose among the nodes that may take a process, and keeps no state.
 //
+// # No starts wait for each other
+//
+// Every wait is for something that comes earlier in the start order, except the wait in a node's queue of users'
+// commands, which follows the order of those commands. The start order has no cycle, so every cycle of waits passes
+// through a queue. If the waits form a cycle, Decide therefore ignores the queues, and the earliest ticket can move. A
+// new check must keep this argument true: it may make a ticket wait only for an earlier process.
+//
 // # Terms
 //
 //   - A step is a wait_exit program in a start sequence, such as a mount or a migration.
 //   - An application stays together if its distribution is SINGLE_INSTANCE or SINGLE_NODE.
-//   - A step is pinned if only one node may run it. It is tied to a host if it is pinned, or if its application stays
-//     together. The success of a tied step lapses when its node restarts.
+//   - A host step has the step_scope HOST. A step without a step_scope is pinned if only one node may run it.
+//   - A step is tied to a host if it is a host step, if it is pinned, or if it has no step_scope and its application
+//     stays together. The success of a tied step lapses when its node restarts.
 //   - A cold start is the automatic start of all applications after the whole cluster was down.
 //   - A repair restores a process that was running, as in a failover, a drain or a restart.
 //   - "Earlier" and "later" refer to the start order, which start_sequence defines.

@@ -1,22 +1,29 @@
 package plan
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/rules"
+)
 
 // A step that is tied to a host, such as a mount, counts only on that host, and only until its node restarts. It then
 // lapses. Before a later program starts there, an application with a start_sequence runs the step again. An application
 // without one may have a step that is not safe to repeat, such as the restore of a backup, so its programs stay off
-// that host.
+// that host. The step_scope HOST declares a step safe to repeat; hoststeps.go has the simpler rule for such steps.
 
-func (a *Application) isTied(step *Process) bool { return step.isPinnedStep() || a.staysTogether() }
+func (a *Application) isTied(step *Process) bool {
+	return step.preparesHosts() || step.Scope == rules.AutoScope && a.staysTogether()
+}
 
-// lacksTiedStep reports whether some available node may run a tied step that has not yet succeeded on that node. If it
+// lacksTiedStep reports whether a tied step has not yet succeeded on some node that findRunner could return. If it
 // returns false, findRunner would find no node, so no step can be an obstacle.
 func (c *Cluster) lacksTiedStep() bool {
 	for i := range c.Applications {
 		app := &c.Applications[i]
 		for _, p := range app.Processes {
 			isLacking := func(n Node) bool {
-				return n.IsAvailable && slices.Contains(p.Nodes, n.ID) && !hasSucceededOn(p, &n)
+				mayBeRunner := n.IsAvailable || n.IsUp && p.isHostStep()
+				return mayBeRunner && slices.Contains(p.Nodes, n.ID) && !hasSucceededOn(p, &n)
 			}
 			if p.IsStep && app.isTied(p) && slices.ContainsFunc(c.Nodes, isLacking) {
 				return true
@@ -51,6 +58,9 @@ func (s *scope) findHome() *Node {
 		return nil
 	}
 	for _, p := range s.app.Processes {
+		if p.isHostStep() {
+			continue // The step may be preparing another host for a later application.
+		}
 		for _, id := range p.UpOn {
 			if n := s.nodes[id]; n != nil && n.IsAvailable && slices.Contains(p.Nodes, id) {
 				return n
@@ -162,7 +172,8 @@ func (s *scope) listTiedSteps(e *entry) []*entry {
 	return steps
 }
 
-// listStepsForLaterApplications returns the pinned steps of the application, unless a user has stopped it.
+// listStepsForLaterApplications returns the host steps of the application. It also returns the pinned steps, unless a
+// user has stopped the application.
 func (s *scope) listStepsForLaterApplications() (steps []*entry) {
 	entries := s.entries
 	if len(entries) == 0 {
@@ -171,7 +182,7 @@ func (s *scope) listStepsForLaterApplications() (steps []*entry) {
 	}
 	isWanted := slices.ContainsFunc(s.app.Processes, (*Process).isDesired)
 	for i := range entries {
-		if e := &entries[i]; e.isPinnedStep() && (isWanted || !e.isStoppedByUser()) {
+		if e := &entries[i]; e.isHostStep() || e.IsPinnedStep() && (isWanted || !e.isStoppedByUser()) {
 			steps = append(steps, e)
 		}
 	}
@@ -187,9 +198,13 @@ func (s *scope) checkHost(e *entry, n *Node, steps []*entry) (obstacle Obstacle,
 			continue
 		}
 		found := Obstacle{Node: n, Step: step.Process, stepNode: runner}
-		if step.Name.Group == s.app.Name {
+		isOwn := step.Name.Group == s.app.Name
+		switch {
+		case step.isHostStep() && (!isOwn || step.Sequence < e.position):
+			found.Reason = s.judgeHostStep(e, step, runner)
+		case isOwn:
 			found.Reason = s.judgeOwnStep(e, step, runner)
-		} else {
+		default:
 			found.Reason = s.judgeEarlierStep(e, step)
 		}
 		switch {
@@ -211,7 +226,10 @@ func (s *scope) checkHost(e *entry, n *Node, steps []*entry) (obstacle Obstacle,
 // findRunner returns the node on which a step must run to prepare the host of n. It returns nil if the step is not tied
 // to that host, or has already prepared it.
 func (s *scope) findRunner(step *Process, n *Node) (runner *Node) {
-	isTiedToNode := !step.isPinnedStep() && s.app.staysOnOneNode()
+	if step.isHostStep() {
+		return s.findHostStepRunner(step, n)
+	}
+	isTiedToNode := !step.IsPinnedStep() && s.app.staysOnOneNode()
 	for _, id := range step.Nodes {
 		m := s.nodes[id]
 		if m == nil || !m.IsUp || m.Host != n.Host || isTiedToNode && m != n {
@@ -304,10 +322,10 @@ func (s *scope) hasRunOnHost(p *Process, n *Node) bool {
 	return slices.ContainsFunc(p.RanOn, func(id string) bool { return s.nodes[id] != nil && s.nodes[id].Host == n.Host })
 }
 
-// preparesAtOnce reports whether a pinned step runs as soon as its node has returned. That is the case unless the step
-// serves only the later programs of its own application, which run it when they need it.
+// preparesAtOnce reports whether a tied step with a single node runs as soon as that node has returned. That is the
+// case unless the step serves only the later programs of its own application, which run it when they need it.
 func (s *scope) preparesAtOnce(e *entry) bool {
-	if s.app.Sequence <= 0 || !e.isPinnedStep() {
+	if s.app.Sequence <= 0 || !e.preparesHosts() || len(e.Nodes) != 1 {
 		return false
 	}
 	n := s.nodes[e.Nodes[0]]

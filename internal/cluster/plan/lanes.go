@@ -28,7 +28,7 @@ type earlierApplications struct {
 	// an update that makes progress. Each may be nil.
 	start, repair, update *Process
 	awaitsStrategy        bool
-	// steps lists the pinned steps, which prepare their hosts for the later applications too.
+	// steps lists the pinned steps and the host steps, which prepare their hosts for the later applications too.
 	steps []*entry
 }
 
@@ -47,7 +47,7 @@ func (a *earlierApplications) add(s *scope) {
 		noteFirst(&a.repair, e, e.traits.lane == repairLane && s.makesProgress(e))
 		noteFirst(&a.update, e, e.traits.lane == updateLane && s.makesProgress(e))
 	}
-	if slices.ContainsFunc(s.app.Processes, (*Process).isPinnedStep) {
+	if slices.ContainsFunc(s.app.Processes, (*Process).preparesHosts) {
 		a.steps = append(a.steps, s.listStepsForLaterApplications()...)
 	}
 }
@@ -85,7 +85,7 @@ func (s *scope) checkOtherApplications(e *entry) Verdict {
 	case updateLane:
 		blocker = cmp.Or(s.earlier.repair, s.earlier.update)
 	case queueLane:
-		if head := s.queues[e.ticket.Owner]; head.ticket.Process.Group != s.app.Name {
+		if head, hasHead := s.queues[e.ticket.Owner]; hasHead && head.ticket.Process.Group != s.app.Name {
 			blocker = head.process
 		}
 	}
@@ -125,4 +125,31 @@ func findQueueHeads(apps []Application) map[string]queueHead {
 func (h queueHead) precedes(other queueHead) bool {
 	bySerial := cmp.Compare(h.ticket.Serial, other.ticket.Serial)
 	return cmp.Or(bySerial, cmp.Compare(h.process.Sequence, other.process.Sequence)) < 0
+}
+
+// hasWaitCycle reports whether some processes wait for each other. The package comment explains why such a cycle
+// always includes a wait in a queue.
+func hasWaitCycle(verdicts []Verdict) bool {
+	if !slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Reason == AwaitsApplication }) {
+		return false
+	}
+	blockers := map[*Process]*Process{}
+	for i := range verdicts {
+		if v := &verdicts[i]; v.isPassiveWait() {
+			blockers[v.Process] = v.Blocker
+		}
+	}
+	// Each process has at most one blocker, so a walk that meets its own trail has found a cycle.
+	reachedFrom := map[*Process]*Process{}
+	for start := range blockers {
+		p := start
+		for p != nil && reachedFrom[p] == nil {
+			reachedFrom[p] = start
+			p = blockers[p]
+		}
+		if reachedFrom[p] == start {
+			return true
+		}
+	}
+	return false
 }

@@ -1,11 +1,15 @@
 package plan
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/rules"
+)
 
 // An application with a start_sequence runs its steps at every cold start, so they are safe to repeat. If the loss of a
 // node has left nothing of such an application running, the application repeats its steps as at a cold start. That
 // includes the steps that may run on several nodes, because such a step can be a mount that the new host lacks.
-// hosts.go covers the steps that are tied to a host.
+// hosts.go covers the steps that are tied to a host. A step with the step_scope CLUSTER is never repeated in this way.
 
 // findRepeats returns the steps that have to run again before the application starts from nothing.
 func (s *scope) findRepeats() (repeats []StepRun) {
@@ -43,9 +47,9 @@ func (s *scope) listRepeatsBefore(position int) (repeats []StepRun) {
 	return repeats
 }
 
-// isRepeatable reports whether a step is not tied to a host, and could run again.
+// isRepeatable reports whether a step has no step_scope, is not tied to a host, and could run again.
 func (s *scope) isRepeatable(e *entry) bool {
-	if !e.IsDone || s.app.isTied(e.Process) || e.isStoppedByUser() || e.IsFrozen {
+	if !e.IsDone || e.Scope != rules.AutoScope || s.app.isTied(e.Process) || e.isStoppedByUser() || e.IsFrozen {
 		return false
 	}
 	return !e.isLive() && !slices.Contains(s.app.Tried, e.Name) && s.hasNode(e.Process)

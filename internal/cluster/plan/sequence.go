@@ -15,7 +15,7 @@ type predecessors struct {
 	// promptTicket is like ticket, but leaves out the tickets that wait for another application, unless they are
 	// repairs.
 	promptTicket *Process
-	// preparation is a pinned step that runs again. It concerns only its own host, so ticket leaves it out.
+	// preparation is a pinned step or a host step that runs again. It concerns only its own host, so ticket leaves it out.
 	preparation *Process
 	// unsequenced holds the processes without a start_sequence that requests start first, by the kind of ticket.
 	unsequenced map[Kind]*Process
@@ -46,7 +46,8 @@ func (b *predecessors) add(s *scope, e *entry) {
 	hasFinished := !e.isUp() && (e.IsDone && e.Want != WantDeferred || e.Want == WantFinished)
 	isReady := hasFinished || e.Phase == PhaseRunning && !e.IsStep
 	resumesNow := e.ticket == nil && e.verdict.Act == Start
-	noteFirst(&b.unready, e, e.HoldsUp && !isReady && !resumesNow)
+	barsOnlyItsHost := e.isHostStep() && e.Phase == PhaseFailed
+	noteFirst(&b.unready, e, e.HoldsUp && !isReady && !resumesNow && !barsOnlyItsHost)
 	switch {
 	case e.isLive() && e.isPreparation():
 		noteFirst(&b.preparation, e, true)
@@ -57,6 +58,8 @@ func (b *predecessors) add(s *scope, e *entry) {
 		isNew := !slices.Contains(s.app.Tried, e.Name)
 		noteFirst(&b.onItsWay, e, isNew)
 		noteFirst(&b.requiredStep, e, isNew && e.IsStep && e.HoldsUp)
+	case e.isHostStep():
+		// The step halts nothing. checkHosts keeps the later processes from the hosts that lack it.
 	case e.HoldsUp && !isReady && e.Phase != PhaseStopping:
 		noteFirst(&b.failed, e, e.Phase == PhaseFailed || e.Shown == process.Fatal)
 		noteFirst(&b.missing, e, e.isDesired() || e.IsStep && e.isStoppedByUser())
@@ -71,8 +74,8 @@ func noteFirst(first **Process, e *entry, applies bool) {
 	}
 }
 
-// isPreparation reports whether the ticket of an entry repeats a step for the one host that may run it.
-func (e *entry) isPreparation() bool { return e.ticket.IsRepeat && e.isPinnedStep() }
+// isPreparation reports whether the ticket of an entry repeats a step for one host.
+func (e *entry) isPreparation() bool { return e.ticket.IsRepeat && e.preparesHosts() }
 
 // checkHalts withdraws a ticket if a required earlier process is down, and nothing is about to start that process.
 func (b *predecessors) checkHalts(e *entry) Verdict {

@@ -18,7 +18,8 @@ type Ticket struct {
 
 	// IsRepair is true if the process was running before, as in a restart. Some kinds are always repairs.
 	IsRepair bool `json:"repair,omitempty"`
-	// IsRepeat is true if the process is a step that had succeeded, and no user has asked to run it again.
+	// IsRepeat is true if the process is a step that had succeeded, and no user has asked to run it again. It is also
+	// true for every run of a host step that another ticket has asked for.
 	IsRepeat bool `json:"repeat,omitempty"`
 	// IsResumed is true if the ticket continues a sequence that was begun elsewhere: by a lost node, by a former Master
 	// or by an earlier request.

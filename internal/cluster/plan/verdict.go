@@ -183,3 +183,6 @@ func waitFor(reason Reason, blocker *Process) Verdict {
 
 // objects reports whether a check has raised an objection. The zero Verdict lets the ticket pass.
 func (v *Verdict) objects() bool { return v.Reason != None }
+
+// isPassiveWait reports whether the ticket waits, and its owner issues no ticket for the blocker.
+func (v *Verdict) isPassiveWait() bool { return v.Act == Wait && len(v.Steps) == 0 && !v.IsUnwatched }

@@ -14,6 +14,8 @@ optional() {
 required() { optional "$1" "$2" "$3" "<required>true</required>$4"; }
 # shellcheck disable=SC2034 # The cases use these elements.
 WAIT_EXIT='<wait_exit>true</wait_exit>' FAILOVER='<running_failure_strategy>RESTART_PROCESS</running_failure_strategy>'
+# step_scope SCOPE prints the elements of a step with this scope.
+step_scope() { echo "$WAIT_EXIT<step_scope>$1</step_scope>"; }
 
 # group NAME PROGRAM... prints a group with the sections of its programs. Each PROGRAM has one of these forms:
 #   step:NAME  exits when it is not held, and fails if the file $d/NAME.fails exists. Its events are "start", and then
