@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // runPrelude carries out this node's part of a rollout.Prelude. It returns nil when it is this node's turn, and the new
@@ -34,20 +35,38 @@ func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *open
 	}
 	// The starts of a roll-out do not wait for other applications, so each application gets a request of its own.
 	for _, scope := range splitByGroup(names) {
-		response, err := d.requestStarts(ctx, startRequest{Scope: scope, Also: scope, Changed: r.Nodes})
-		if err != nil {
-			return fmt.Errorf("the Master cannot start %s: %w", listNames(scope), err)
+		if err := d.startEarly(ctx, trial, startRequest{Scope: scope, Also: scope, Changed: r.Nodes}); err != nil {
+			return err
 		}
-		if len(response.Missing) > 0 {
-			var lines []string
-			for _, m := range response.Missing {
-				lines = append(lines, m.String())
-			}
-			return errors.New(strings.Join(limitLines(lines), "\n"))
+	}
+	// This node restarts its processes in place, so its own host needs the steps with the scope HOST too.
+	for _, name := range names {
+		if ns := process.ParseNamespec(name); d.rulesInForce().Program(ns.Group, ns.Process).Scope != rules.HostScope {
+			continue
 		}
-		if len(response.Started) > 0 {
-			trial.AddNote("the Master started " + listNames(response.Started) + " before the later programs")
+		step := []string{name}
+		if err := d.startEarly(ctx, trial, startRequest{Scope: step, Also: step, Node: d.deps.NodeName}); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// startEarly asks the Master to start processes of a prelude. It returns an error if one of them is missing afterwards.
+func (d *driver) startEarly(ctx context.Context, trial *openTrial, q startRequest) error {
+	response, err := d.requestStarts(ctx, q)
+	if err != nil {
+		return fmt.Errorf("the Master cannot start %s: %w", listNames(q.Scope), err)
+	}
+	if len(response.Missing) > 0 {
+		var lines []string
+		for _, m := range response.Missing {
+			lines = append(lines, m.String())
+		}
+		return errors.New(strings.Join(limitLines(lines), "\n"))
+	}
+	if len(response.Started) > 0 {
+		trial.AddNote("the Master started " + listNames(response.Started) + " before the later programs")
 	}
 	return nil
 }

@@ -62,18 +62,32 @@ func changedRules(c *clusternode.Cluster, next *rules.Set, cfg *config.Config) (
 // only derived from other rules.
 func changedDecisions(app, of string, before, after []rules.Decision) (all []ruleChange) {
 	display := func(d rules.Decision) string { return cmp.Or(strings.Join(strings.Fields(d.Value), " "), "-") }
-	for _, now := range after {
-		for _, was := range before {
-			if was.Rule == now.Rule && was.Value != now.Value &&
-				(was.Source != rules.Source{} || now.Source != rules.Source{}) {
-				all = append(all, ruleChange{
-					Application: app,
-					Text:        fmt.Sprintf("%s%s: %s -> %s", now.Rule, of, display(was), display(now)),
-				})
-			}
+	// A rule without a default value is listed only on the side that sets it.
+	var names []string
+	for _, d := range slices.Concat(after, before) {
+		if !slices.Contains(names, d.Rule) {
+			names = append(names, d.Rule)
+		}
+	}
+	for _, name := range names {
+		was, now := findDecision(before, name), findDecision(after, name)
+		isWritten := was.Source != rules.Source{} || now.Source != rules.Source{}
+		if was.Value != now.Value && isWritten {
+			all = append(all, ruleChange{
+				Application: app,
+				Text:        fmt.Sprintf("%s%s: %s -> %s", name, of, display(was), display(now)),
+			})
 		}
 	}
 	return all
+}
+
+// findDecision returns the decision about a rule, or the zero value.
+func findDecision(decisions []rules.Decision, rule string) rules.Decision {
+	if i := slices.IndexFunc(decisions, func(d rules.Decision) bool { return d.Rule == rule }); i >= 0 {
+		return decisions[i]
+	}
+	return rules.Decision{}
 }
 
 // mergeRules merges the rule changes that all nodes reported into one line per application. It also returns the
