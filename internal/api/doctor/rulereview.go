@@ -40,7 +40,7 @@ func reviewGroups(groups []config.Group, set *rules.Set, inv inventory) (found [
 		if r.staysTogether() {
 			found = slices.Concat(found, r.checkLoad(), r.checkCommonNode())
 		}
-		found = append(found, r.checkPrograms()...)
+		found = slices.Concat(found, r.checkPrograms(), r.checkStepScopes())
 	}
 	return found
 }
@@ -146,6 +146,24 @@ func (r *ruleReview) checkPrograms() (found []RuleFinding) {
 		}
 		isReported[spec.Program] = len(own) > 0
 		found = append(found, own...)
+	}
+	return found
+}
+
+// checkStepScopes finds a step_scope on a scheduled program, which is never a step. Package rules reports the other
+// programs that are no steps, but does not know their schedules.
+func (r *ruleReview) checkStepScopes() (found []RuleFinding) {
+	for _, spec := range r.group.Specs {
+		if spec.Schedule == "" || r.processes[spec.Name].Scope == rules.AutoScope {
+			continue
+		}
+		e := r.set.Explain(spec.Group, spec.Name, rules.Config)
+		found = append(found, RuleFinding{
+			Name:   spec.Namespec(),
+			Source: findDecision(e.ProgramRules, "step_scope").Source,
+			Text:   fmt.Sprintf("the step_scope of %s is ignored, because a program with a schedule is no step", spec.Namespec()),
+			Hint:   "remove the step_scope or the schedule",
+		})
 	}
 	return found
 }
