@@ -59,7 +59,7 @@ class Exempt(Enum):
     FATAL_STAYS_DOWN = (ORDER, "When the `startretries` are used up, the program becomes FATAL and stays down.")
     USER_STARTS_SECOND_COPY = (
         FAILURES,
-        "If a user or `autostart` has started them, the cluster enters the state CONCILIATION",
+        "If a user or `autostart` has started the copies, the cluster enters the state CONCILIATION",
     )
     ALL_BYPASSES_RULES = (RULES, "**Some starts bypass the rules**: `start --nodes NODE`, the name `all`")
 
