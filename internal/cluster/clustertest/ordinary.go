@@ -116,8 +116,9 @@ func (s Ordinary) Run() (*World, error) {
 
 // act sends a command to a node, lets the migration fail, or drains, undrains or reboots the node.
 func (r *ordinaryRun) act(n *Node) {
+	takesCommands := n.modes.State == cluster.Operation
 	ask := func(request cluster.Request) {
-		if n.modes.State == cluster.Operation {
+		if takesCommands {
 			_, r.endsWithStop = request.(cluster.StopApplication)
 			n.SendRequest(request)
 		}
@@ -125,16 +126,18 @@ func (r *ordinaryRun) act(n *Node) {
 	switch r.choices.IntN(10) {
 	case 0, 1:
 		r.isStepWanted = true
-		r.step.noteRequest()
+		if takesCommands {
+			r.step.noteRequest()
+		}
 		ask(cluster.RestartApplication{Name: "shop"})
 	case 2:
 		ask(cluster.StopApplication{Name: "shop"})
 	case 3:
 		name := pick(r.choices, "db", "web", "migrate")
 		r.isOutOfOrder = r.isOutOfOrder || name != "db"
-		isHostStepNeeded := name == "web" && r.step.scope == rules.HostScope
-		r.isStepWanted = r.isStepWanted || name == "migrate" || isHostStepNeeded
-		if name == "migrate" {
+		// web needs a step with the scope HOST. A failover of db alone starts the whole application, and so web too.
+		r.isStepWanted = r.isStepWanted || name == "migrate" || r.step.scope == rules.HostScope
+		if name == "migrate" && takesCommands {
 			r.step.noteRequest()
 		}
 		r.hasRetriedStep = r.hasRetriedStep || name == "migrate" && r.hasStepFailed
@@ -174,8 +177,7 @@ func (r *ordinaryRun) checkSpawn(n *Node, ch *child) {
 	isStep := name == "migrate"
 	hasFailed := isStep && r.hasStepFailed || name == "web" && r.hasRetriedStep
 	r.checkScope(n, ch)
-	// A step with the scope HOST may be preparing another host.
-	followsStep := name == "web" && !r.isOutOfOrder && r.step.scope != rules.HostScope
+	followsStep := name == "web" && !r.isOutOfOrder && !r.step.preparesOtherHost(n)
 	switch {
 	case followsStep && len(r.nodesRunning("shop:migrate")) > 0:
 		r.violate("web starts on %s while its migration runs", n.label)

@@ -29,6 +29,13 @@ func (s *ordinaryStep) mayRunOn(n *Node) bool {
 	return slices.Contains(strings.Split(s.nodes, ","), n.label)
 }
 
+// preparesOtherHost reports whether a run of the step may be meant for another host than that of n. That holds for the
+// scope HOST, which checkScope covers. It also holds if the cluster repeats a step that is restricted to another node.
+func (s *ordinaryStep) preparesOtherHost(n *Node) bool {
+	isPinnedElsewhere := s.scope == rules.AutoScope && !strings.Contains(s.nodes, ",") && !s.mayRunOn(n)
+	return s.scope == rules.HostScope || (isPinnedElsewhere && s.isDone)
+}
+
 func (ch *child) hasSucceeded() bool { return ch.info.State == process.Exited && ch.info.Expected }
 
 // checkScope checks the start of a process against the step_scope.
