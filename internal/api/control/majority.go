@@ -31,7 +31,8 @@ func (o *operation) refuseWithoutMajority(ctx context.Context, verb ops.Verb, wo
 			continue
 		}
 		l := o.locations[blocker]
-		text := fmt.Sprintf("later programs require it, so nothing of %s was stopped or started: %s", l.Group, l.NoMajority)
+		text := fmt.Sprintf("%s; later programs require this one, so nothing of %s was stopped or started",
+			l.NoMajority, l.Group)
 		o.emit(ops.Event{Kind: ops.EventRejected, Verb: ops.Start, Name: blocker, Status: rpc.Failed, Text: text})
 	}
 	return admitted, nil

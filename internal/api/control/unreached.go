@@ -21,7 +21,7 @@ func (all Locations) DescribeUnreached(words []string) (sentences []string) {
 	}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		sentences = append(sentences, fmt.Sprintf("the stop did not reach %s, which is lost and may still run %s; "+
-			"check again when that node is back", node, strings.Join(byNode[node], ", ")))
+			"if the node returns with a process running, stop that process again", node, strings.Join(byNode[node], ", ")))
 	}
 	return sentences
 }
