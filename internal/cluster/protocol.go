@@ -30,7 +30,9 @@ const (
 	WaivedDataProtocol = 5
 	// AssignmentsProtocol shares the assignments of @ and #.
 	AssignmentsProtocol = 5
+	// EarlyDependenciesProtocol starts the new programs of a set early that others name in depends_on.
+	EarlyDependenciesProtocol = 6
 
 	// CurrentProtocol is the protocol number of this release.
-	CurrentProtocol = TicketsProtocol
+	CurrentProtocol = EarlyDependenciesProtocol
 )

@@ -10,8 +10,9 @@ import (
 // BeforeUpdate makes Readers.Update call f before it touches any process. f may call the other methods of the trial.
 func (t *Trial) BeforeUpdate(f func()) { t.beforeUpdate = f }
 
-// UpdateAhead is like Update, but adds or replaces only the wanted processes, and never a replica. A group that is not
-// active yet is added as a whole, and so are the new groups that a wanted process depends on.
+// UpdateAhead is like Update, but adds or replaces only the wanted processes, and never a replica. A new group comes with
+// all its processes, but without its replicas unless a wanted process depends on them. The other new groups that a
+// wanted process depends on are added as a whole.
 func (t *Trial) UpdateAhead(wanted func(process.Namespec) bool) {
 	loaded, active := t.s.Loaded(), t.s.current.Load()
 	var ahead []*process.Spec
@@ -28,16 +29,48 @@ func (t *Trial) UpdateAhead(wanted func(process.Namespec) bool) {
 		switch now := active.named(g.Name); {
 		case now != nil && len(own) > 0:
 			partial.Groups = append(partial.Groups, withSpecs(now.config, own))
-		case now == nil && (len(own) > 0 || isNeededBy(g, ahead)):
+		case now == nil && len(own) > 0 && !isNeededBy(onlyReplicas(g), ahead):
+			g.Specs, g.Replicated = withoutReplicas(g.Specs), nil
+			partial.Groups = append(partial.Groups, g)
+		case now == nil && isNeededBy(g, ahead):
 			partial.Groups = append(partial.Groups, g)
 		}
 	}
+	t.updatePartly(partial, func(name string) bool {
+		return slices.ContainsFunc(partial.Groups, func(g config.Group) bool { return g.Name == name })
+	})
+}
+
+// RemoveAhead is like Update, but only removes the wanted processes, which must not be replicas.
+func (t *Trial) RemoveAhead(wanted func(process.Namespec) bool) {
+	isWanted := func(spec *process.Spec) bool { return wanted(spec.Namespec()) }
+	partial, changes := &config.Config{}, map[string]bool{}
+	for _, active := range t.s.current.Load().byPriority() {
+		g := active.config
+		if !slices.ContainsFunc(g.Specs, isWanted) {
+			continue
+		}
+		changes[g.Name] = true
+		g.Specs = slices.DeleteFunc(slices.Clone(g.Specs), isWanted)
+		if len(g.Specs) > 0 || len(g.Replicated) > 0 {
+			partial.Groups = append(partial.Groups, g)
+		}
+	}
+	t.updatePartly(partial, func(name string) bool { return changes[name] })
+}
+
+// updatePartly updates the wanted groups to a configuration that lies between the active and the loaded one.
+func (t *Trial) updatePartly(partial *config.Config, wanted func(group string) bool) {
 	spares := t.spares
 	t.spares = nil // The spares belong to the update of the replicas.
 	defer func() { t.spares = spares }()
-	t.updateTo(newLoadedConfig(partial), func(name string) bool {
-		return slices.ContainsFunc(partial.Groups, func(g config.Group) bool { return g.Name == name })
-	})
+	t.updateTo(newLoadedConfig(partial), wanted)
+}
+
+// onlyReplicas returns a copy of a group without its other processes.
+func onlyReplicas(g config.Group) config.Group {
+	g.Specs = slices.DeleteFunc(slices.Clone(g.Specs), func(spec *process.Spec) bool { return !isReplica(spec) })
+	return g
 }
 
 // withSpecs returns a copy of a group to which specs are added. They replace the processes of the same names.

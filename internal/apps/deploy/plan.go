@@ -207,6 +207,8 @@ func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found 
 	if found.Errors == nil {
 		found.Rules = changedRules(c.node, next, cfg)
 		found.Sequence = listSequenceChanges(c.node.Rules.Set(), next, cfg, found.Steps)
+		found.Processes = listPlannedProcesses(next, cfg, s.groupsOf(set.Name, deps.configuration(), cfg), found.Steps)
+		found.Predecessors = deps.listPredecessors(found.Steps)
 		found.Autostarted = findAutostarted(set, cfg, next)
 		found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), next)
 	}

@@ -70,6 +70,9 @@ type preflightResult struct {
 	WillSoak bool `json:"will_soak,omitempty"`
 	// Sequence lists what a set changes in the start sequences.
 	Sequence []sequenceChange `json:"sequence,omitempty"`
+	// Processes and Predecessors decide which new processes of a set start early.
+	Processes    []plannedProcess `json:"processes,omitempty"`
+	Predecessors []predecessor    `json:"predecessors,omitempty"`
 
 	// Migrates reports whether the node has a prepare_once command. It is nil for a set, and in responses from
 	// older daemons.

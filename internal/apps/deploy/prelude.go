@@ -12,14 +12,20 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// runPrelude carries out this node's part of a rollout.Prelude. It returns nil when it is this node's turn, and the new
-// required steps have succeeded. Each node asks for the steps, but the Master starts none that has succeeded already.
+// runPrelude carries out this node's part of a rollout.Prelude. It returns nil when it is this node's turn, and the Master
+// has started its part. Each node asks for the steps, but the Master starts none that has succeeded already.
 func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *openTrial) error {
+	if err := d.removeEarly(ctx, r, trial); err != nil {
+		return err
+	}
 	var names []string
+	independent := nameSet{}
 	for _, start := range r.Prelude.Starts {
 		names = append(names, start.Name)
+		independent[start.Name] = len(start.After) == 0
 	}
-	trial.UpdateAhead(newNameSet(names).has)
+	trial.UpdateAhead(independent.has)
+	d.createDependents(ctx, r, trial)
 	if trial.Err() != nil {
 		return trial.Err()
 	}
@@ -30,11 +36,16 @@ func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *open
 	if trial.Err() != nil {
 		return trial.Err()
 	}
-	if err := d.awaitPreludeKnown(ctx, r); err != nil {
+	// With all new processes known, the Master can choose among all the nodes that the rules allow.
+	if err := d.awaitCreated(ctx, r, independent); err != nil {
 		return err
 	}
 	// The starts of a roll-out do not wait for other applications, so each application gets a request of its own.
 	for _, scope := range splitByGroup(names) {
+		if slices.ContainsFunc(scope, func(name string) bool { return !independent[name] }) {
+			trial.UpdateAhead(newNameSet(scope).has)
+			d.awaitDependents(ctx, r, newNameSet(scope))
+		}
 		if err := d.startEarly(ctx, trial, startRequest{Scope: scope, Also: scope, Changed: r.Nodes}); err != nil {
 			return err
 		}
@@ -47,6 +58,69 @@ func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *open
 		step := []string{name}
 		if err := d.startEarly(ctx, trial, startRequest{Scope: step, Also: step, Node: d.deps.NodeName}); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// createDependents creates each process with EarlyStart.After when those processes have started. It returns early if
+// this node has the turn, because the node may then be the one that has to ask the Master for them.
+func (d *driver) createDependents(ctx context.Context, r *rollout.Rollout, trial *openTrial) {
+	isPending := func(name string) bool {
+		p := d.view().Process(process.ParseNamespec(name))
+		return p == nil || p.State != process.Running && p.State != process.Exited
+	}
+	for _, start := range r.Prelude.Starts {
+		if len(start.After) == 0 || trial.Err() != nil {
+			continue
+		}
+		isDue := false
+		d.watchPhase(ctx, r, func(_ *snapshot, latest *rollout.Rollout) bool {
+			isDue = !slices.ContainsFunc(start.After, isPending)
+			return isDue || !latest.IsAheadOfTurn(d.deps.NodeName)
+		})
+		if !isDue {
+			return
+		}
+		trial.UpdateAhead(nameSet{start.Name: true}.has)
+	}
+}
+
+// awaitDependents gives the other nodes some time for createDependents.
+func (d *driver) awaitDependents(ctx context.Context, r *rollout.Rollout, names nameSet) {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	_ = d.awaitCreated(ctx, r, names) // The process that needs a missing one fails, and says so.
+}
+
+// removeEarly removes this node's processes in Prelude.Removals, and waits until the other nodes have removed theirs.
+func (d *driver) removeEarly(ctx context.Context, r *rollout.Rollout, trial *openTrial) error {
+	if len(r.Prelude.Removals) == 0 {
+		return nil
+	}
+	own := nameSet{}
+	for _, removal := range r.Prelude.Removals {
+		own[removal.Name] = slices.Contains(removal.Nodes, d.deps.NodeName)
+	}
+	trial.RemoveAhead(own.has)
+	if trial.Err() != nil {
+		return trial.Err()
+	}
+	return d.awaitPrelude(ctx, r, d.checkRemovalsDone)
+}
+
+// checkRemovalsDone returns an error if a node still has a process that the prelude removes. A node that no longer
+// takes part counts for as long as it runs the process.
+func (d *driver) checkRemovalsDone(r *rollout.Rollout) error {
+	v := d.view()
+	for _, removal := range r.Prelude.Removals {
+		p := v.Process(process.ParseNamespec(removal.Name))
+		hasProcess := func(node string) bool {
+			id := d.identifier(node)
+			return p != nil && (slices.Contains(p.Running, id) || r.TakesPart(node) && p.At(id) != nil)
+		}
+		if i := slices.IndexFunc(removal.Nodes, hasProcess); i >= 0 {
+			return fmt.Errorf("%s has not removed %s; supervisorctl doctor may say why", removal.Nodes[i], removal.Name)
 		}
 	}
 	return nil
@@ -95,23 +169,30 @@ func (d *driver) awaitTurn(ctx context.Context, r *rollout.Rollout) error {
 	return ctx.Err()
 }
 
-// awaitPreludeKnown waits until all nodes have created the new processes of the prelude, so that the Master can choose
-// among all the nodes that the rules allow.
-func (d *driver) awaitPreludeKnown(ctx context.Context, r *rollout.Rollout) error {
+// awaitPrelude waits until check finds that the other nodes have done their part. It returns the last result of check.
+func (d *driver) awaitPrelude(ctx context.Context, r *rollout.Rollout, check func(*rollout.Rollout) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	err := errors.New("the roll-out has ended")
 	d.watchPhase(ctx, r, func(_ *snapshot, latest *rollout.Rollout) bool {
-		err = d.checkPreludeKnown(latest)
+		err = check(latest)
 		return err == nil
 	})
 	return err
 }
 
-// checkPreludeKnown returns an error if a node that takes part lacks a new process of the prelude.
-func (d *driver) checkPreludeKnown(r *rollout.Rollout) error {
+// awaitCreated waits until all nodes have created the named processes of the prelude.
+func (d *driver) awaitCreated(ctx context.Context, r *rollout.Rollout, names nameSet) error {
+	return d.awaitPrelude(ctx, r, func(latest *rollout.Rollout) error { return d.checkCreated(latest, names) })
+}
+
+// checkCreated returns an error if a node that takes part lacks one of the named processes of the prelude.
+func (d *driver) checkCreated(r *rollout.Rollout, names nameSet) error {
 	v := d.view()
 	for _, start := range r.Prelude.Starts {
+		if !names[start.Name] {
+			continue
+		}
 		p := v.Process(process.ParseNamespec(start.Name))
 		lacksProcess := func(node string) bool { return r.TakesPart(node) && (p == nil || p.At(d.identifier(node)) == nil) }
 		if i := slices.IndexFunc(start.Nodes, lacksProcess); i >= 0 {

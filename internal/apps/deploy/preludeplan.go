@@ -84,8 +84,49 @@ func isRequiredStep(set *rules.Set, ns process.Namespec) bool {
 	return program.Required && program.WaitExit && program.StartSequence > 0
 }
 
-// findPrelude returns the prelude for the sequence changes of all nodes.
-func findPrelude(byNode map[string][]sequenceChange) (prelude rollout.Prelude) {
+// sequenceChanges holds the sequence changes of each node.
+type sequenceChanges map[string][]sequenceChange
+
+// additions returns the changes that add a process or a step, once each and in start order.
+func (s sequenceChanges) additions() (added []sequenceChange) {
+	for _, node := range slices.Sorted(maps.Keys(s)) {
+		for _, c := range s[node] {
+			if (c.Kind == addsStep || c.Kind == addsProcess) && !slices.Contains(added, c) {
+				added = append(added, c)
+			}
+		}
+	}
+	slices.SortStableFunc(added, compareStartOrder)
+	return added
+}
+
+// findEarlier returns what a set adds before a new process: the earlier processes of its application, and the required
+// steps of earlier applications.
+func (s sequenceChanges) findEarlier(name process.Namespec) (earlier []process.Namespec) {
+	added := s.additions()
+	i := slices.IndexFunc(added, func(c sequenceChange) bool { return c.Process == name })
+	for _, c := range added[:max(i, 0)] {
+		if c.precedes(added[i]) && (c.Process.Group == name.Group || c.Kind == addsStep) {
+			earlier = append(earlier, c.Process)
+		}
+	}
+	return earlier
+}
+
+// nodesOf returns the nodes on which a process changes.
+func (s sequenceChanges) nodesOf(name process.Namespec) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(node string) bool {
+		return !slices.ContainsFunc(s[node], func(c sequenceChange) bool { return c.Process == name })
+	})
+}
+
+func compareStartOrder(a, b sequenceChange) int {
+	return cmp.Or(cmp.Compare(a.Application, b.Application), cmp.Compare(a.Process.Group, b.Process.Group),
+		cmp.Compare(a.Program, b.Program))
+}
+
+// findPrelude returns the prelude that the new required steps need.
+func findPrelude(byNode sequenceChanges) (prelude rollout.Prelude) {
 	byKind, nodes := map[sequenceChangeKind][]sequenceChange{}, map[sequenceChange][]string{}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		for _, c := range byNode[node] {
@@ -113,10 +154,7 @@ func findPrelude(byNode map[string][]sequenceChange) (prelude rollout.Prelude) {
 			starts = append(starts, c)
 		}
 	}
-	slices.SortStableFunc(starts, func(a, b sequenceChange) int {
-		return cmp.Or(cmp.Compare(a.Application, b.Application), cmp.Compare(a.Process.Group, b.Process.Group),
-			cmp.Compare(a.Program, b.Program))
-	})
+	slices.SortStableFunc(starts, compareStartOrder)
 	for _, c := range starts {
 		prelude.Starts = append(prelude.Starts, rollout.EarlyStart{Name: fullName(c.Process), Nodes: nodes[c]})
 	}
@@ -129,25 +167,78 @@ func findPrelude(byNode map[string][]sequenceChange) (prelude rollout.Prelude) {
 	return prelude
 }
 
-// planPrelude gives the roll-out a prelude if it needs one. It must follow planPace. v is nil without a cluster.
+// planPrelude gives the roll-out a prelude if it needs one. The order of the nodes must be final. v is nil without a
+// cluster.
 func (t *draftOrder) planPrelude(v *cluster.View) {
-	changes := map[string][]sequenceChange{}
+	if v == nil {
+		return
+	}
+	changes := sequenceChanges{}
 	for node, found := range t.preflights {
 		changes[node] = found.Sequence
 	}
-	prelude := findPrelude(changes)
-	if prelude.IsZero() || v == nil {
-		return
-	}
+	t.Prelude = findPrelude(changes)
 	// A node with an earlier release would restart its programs without waiting for its turn. As the Master, such a
 	// node would also drop the prelude.
+	if node := findOlderNode(v, cluster.EarlyStepsProtocol); node != "" && !t.Prelude.IsZero() {
+		t.warnings.add(node, "it runs an earlier release of supvisors, so the new required steps run only after "+
+			"the restarts: upgrade it first, or add the steps in a set of their own")
+		t.Prelude = rollout.Prelude{}
+	}
+	t.planEarlyDependencies(v, changes)
+	if !t.Prelude.IsZero() {
+		t.Pace.EarlyNodes = len(t.Nodes)
+	}
+}
+
+// planEarlyDependencies adds the new processes to the prelude that a turn would wait for in vain. None of them starts
+// beside a predecessor. Going back to an earlier set has to succeed whatever has replaced that set, so it removes the
+// predecessors first, unless they are replicas, which only the scheduler removes.
+func (t *draftOrder) planEarlyDependencies(v *cluster.View, changes sequenceChanges) {
+	processes := combineProcesses(t.Nodes, t.preflights)
+	processes.compareWith(v)
+	t.Additions = processes.listAdditions()
+	awaited, predecessors := processes.findAwaited(), processes.predecessorNames()
+	isGoingBack := t.To.Restores != 0
+	replacesReplica := slices.ContainsFunc(processes.predecessors, func(p predecessor) bool { return p.IsReplica })
+	if len(predecessors) > 0 && (!isGoingBack || replacesReplica) {
+		t.Predecessors = predecessors
+		return
+	}
+	if len(awaited) == 0 {
+		return
+	}
+	if node := findOlderNode(v, cluster.EarlyDependenciesProtocol); node != "" {
+		t.warnings.add(node, "it runs an earlier release of supvisors, so "+awaited[0].String()+" does not start "+
+			"before the programs that name it in depends_on: upgrade it first, or add that program in a set of its own")
+		return
+	}
+	var early []process.Namespec
+	for _, start := range t.Prelude.Starts {
+		early = append(early, process.ParseNamespec(start.Name))
+	}
+	t.Prelude.Starts = processes.listEarlyStarts(append(early, awaited...), changes)
+	for _, name := range predecessors {
+		t.Prelude.Removals = append(t.Prelude.Removals, rollout.EarlyRemoval{Name: name, Nodes: t.findRemovers(name)})
+	}
+}
+
+// findRemovers returns the nodes from which the set removes a process.
+func (t *draftOrder) findRemovers(name string) []string {
+	isRemoval := func(step ops.PlanStep) bool {
+		return supervisor.Action(step.Action) == supervisor.RemoveAction && fullName(process.ParseNamespec(step.Name)) == name
+	}
+	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
+		return !slices.ContainsFunc(t.preflights[node].Steps, isRemoval)
+	})
+}
+
+// findOlderNode returns a running node that lacks a protocol, or "".
+func findOlderNode(v *cluster.View, protocol int) string {
 	for _, n := range v.Instances {
-		if n.State == cluster.InstanceRunning && n.Modes.Protocol < cluster.EarlyStepsProtocol {
-			t.warnings.add(n.Nick, "it runs an earlier release of supvisors, so the new required steps run only after "+
-				"the restarts: upgrade it first, or add the steps in a set of their own")
-			return
+		if n.State == cluster.InstanceRunning && n.Modes.Protocol < protocol {
+			return n.Nick
 		}
 	}
-	t.Prelude = prelude
-	t.Pace.EarlyNodes = len(t.Nodes)
+	return ""
 }

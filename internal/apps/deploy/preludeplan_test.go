@@ -30,7 +30,12 @@ func TestFindPrelude(t *testing.T) {
 		"changed earlier one": {changes{step, web, change(restartsCopy, "shop:db", 2, 1)}, nil,
 			"{[{shop:migrate [n1]}] [shop:db]}"},
 	} {
-		if got := fmt.Sprint(findPrelude(map[string]changes{"n1": tt.n1, "n2": tt.n2})); got != tt.want {
+		prelude := findPrelude(sequenceChanges{"n1": tt.n1, "n2": tt.n2})
+		var starts []string
+		for _, start := range prelude.Starts {
+			starts = append(starts, fmt.Sprintf("{%s %v}", start.Name, start.Nodes))
+		}
+		if got := fmt.Sprintf("{%v %v}", starts, prelude.Restarts); got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
 		}
 	}

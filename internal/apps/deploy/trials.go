@@ -84,7 +84,7 @@ func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 			return held != nil && held.IsHealthy
 		})
 		if err == nil {
-			failure := d.explainFailure(cause)
+			failure := d.adviseOnUnstarted(r, d.explainFailure(cause))
 			d.recordFailure(caller.With(ctx, r.By), r.Subject.Title(r.To)+" has failed on this node", failure)
 			d.dispatch(func(c *rollout.Core) { c.ProcessFailed(r.Subject, r.ID, failure) })
 		}
@@ -186,7 +186,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	if err != nil {
 		trial.close()
-		return rollout.Outcome{Err: spares.advise(err)}
+		return rollout.Outcome{Err: d.adviseOnUnstarted(r, spares.advise(err))}
 	}
 	result := trial.Result()
 	warnings := progress.Messages(d.warnAboutChecks(ctx, result.Checked)...)

@@ -1,10 +1,13 @@
 package rollout
 
-// A Prelude is the part of a set that takes effect before the rest, so that new required steps run before the programs
-// that need them restart. A step may be tied to any node, so all nodes switch at once (see Pace.EarlyNodes). Until its
-// turn, a node only creates the processes in Starts. Processes have names of the form "group:process".
+// A Prelude is the part of a set that takes effect before the rest, so that new required steps and new dependencies run
+// before the programs that need them. These may be tied to any node, so all nodes switch at once (see Pace.EarlyNodes).
+// Until its turn, a node only carries out Removals, and creates the processes in Starts. Processes have names of the
+// form "group:process".
 type Prelude struct {
-	// Starts lists the new required steps and the new processes before them, in start order.
+	// Removals lists the processes that must be gone from their nodes before anything in Starts is created.
+	Removals []EarlyRemoval `json:"removals,omitempty"`
+	// Starts lists the new required steps, the new dependencies and the new processes before them, in start order.
 	Starts []EarlyStart `json:"starts,omitempty"`
 	// Restarts lists the running processes that the set changes, and that start before all of the new required steps.
 	Restarts []string `json:"restarts,omitempty"`
@@ -15,6 +18,24 @@ type EarlyStart struct {
 	Name string `json:"name"`
 	// Nodes lists the nodes that have the process with the new set.
 	Nodes []string `json:"nodes"`
+	// After lists the managed processes in Starts that a plain process depends on. Its nodes create it only once these
+	// have started, because a trial fails a process whose dependency stays stopped.
+	After []string `json:"after,omitempty"`
+}
+
+// An EarlyRemoval is an old process in a Prelude.
+type EarlyRemoval struct {
+	Name string `json:"name"`
+	// Nodes lists the nodes from which the set removes the process.
+	Nodes []string `json:"nodes"`
+}
+
+// An Addition is a process or a replicated program that a set adds and starts.
+type Addition struct {
+	Name         string `json:"name"`
+	IsReplicated bool   `json:"replicated,omitempty"`
+	// FirstNode is the first node that has it. It is empty if that node has the first turn, or if the Master chooses.
+	FirstNode string `json:"first_node,omitempty"`
 }
 
 // IsZero reports whether the roll-out has no prelude.

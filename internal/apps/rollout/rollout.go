@@ -222,8 +222,13 @@ type Request struct {
 	// HasScope is false if an older daemon planned or led the roll-out. Such a daemon drops Scope, Tolerated
 	// and Autostart, so the Master does not know which managed processes to start.
 	HasScope bool `json:"has_scope,omitempty"`
-	// Prelude is zero unless a set adds a required step before a process that it restarts.
+	// Prelude is zero unless a set adds a required step before a process that it restarts, or a process that a turn
+	// would wait for in vain.
 	Prelude Prelude `json:"prelude,omitzero"`
+	// Additions lists the new programs of a set, and Predecessors the removed processes that keep them from starting
+	// early. Both only serve to explain a failure.
+	Additions    []Addition `json:"additions,omitempty"`
+	Predecessors []string   `json:"predecessors,omitempty"`
 
 	// Replicas describes the replicated programs that the version affects.
 	Replicas []cluster.ReplicaChange `json:"replicas,omitempty"`
