@@ -23,9 +23,6 @@ import (
 // maxStaleRetries limits the attempts to replace a stale socket if another program keeps recreating the file.
 const maxStaleRetries = 5
 
-// temporaryName is the name of a socket while it is being created. The number is the pid of its creator.
-const temporaryName = ".%d.sock"
-
 // probeTimeout limits the connection attempt that checks whether an existing socket is in use.
 const probeTimeout = 2 * time.Second
 
@@ -78,7 +75,7 @@ func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, er
 
 // createAtPath creates a new listening socket at u.Path, and replaces a stale socket there.
 func (u Unix) createAtPath(ctx context.Context, logger *slog.Logger) (*net.UnixListener, error) {
-	temp := filepath.Join(filepath.Dir(u.Path), fmt.Sprintf(temporaryName, os.Getpid()))
+	temp := hostport.TemporaryUnixPath(u.Path, os.Getpid())
 	if n := max(len(temp), len(u.Path)); n > hostport.MaxUnixPath {
 		return nil, fmt.Errorf("the socket path needs %d bytes, and the system allows at most %d",
 			n, hostport.MaxUnixPath)
@@ -110,7 +107,7 @@ func removeAbandoned(ctx context.Context, dir string, logger *slog.Logger) {
 	names, _ := fs.Glob(os.DirFS(dir), ".[1-9]*.sock")
 	for _, name := range names {
 		var pid int
-		if _, err := fmt.Sscanf(name, temporaryName, &pid); err == nil && unix.Kill(pid, 0) == unix.ESRCH {
+		if _, err := fmt.Sscanf(name, hostport.TemporaryUnixName, &pid); err == nil && unix.Kill(pid, 0) == unix.ESRCH {
 			_ = Unix{Path: filepath.Join(dir, name)}.RemoveStale(ctx, logger)
 		}
 	}

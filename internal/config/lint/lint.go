@@ -46,12 +46,12 @@ type Finding struct {
 // programChecks run once for each process of a program, event listener or FastCGI program.
 var programChecks = []func(*program){checkCommand, checkDirectory, checkLogs, checkEnvironment, checkHooks,
 	checkCompanions, checkFiles, checkPython, checkHome, checkLeftovers,
-	checkAddress, checkProtection, checkEnvFiles, checkSocketFolders}
+	checkAddress, checkProtection, checkEnvFiles, checkSocketFolders, checkFastCGISocketLength}
 
 // fileChecks run once for the whole configuration.
 var fileChecks = []func(context.Context, *source){
 	checkSockets, checkControl, checkCertificates, checkLogins, checkCluster, checkDefaults, checkIndentation,
-	checkWebhooks,
+	checkWebhooks, checkServerSocketLengths,
 }
 
 // Check returns all findings for a configuration. here is the absolute directory of the main configuration
