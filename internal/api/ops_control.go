@@ -106,6 +106,7 @@ func (s *controlService) method(verb ops.Verb, doc string, more ...rpc.Param) rp
 				return nil, err
 			}
 			runner := NewRunner(s.call)
+			runner.ListsLastingStops = true
 			if request.ID != "" {
 				var end func()
 				runner.Observe, end = s.progress.Track(request.ID)

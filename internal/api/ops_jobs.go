@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/clusterjobs"
@@ -14,6 +15,8 @@ import (
 type JobName struct {
 	Group string `xmlrpc:"group"`
 	Name  string `xmlrpc:"name"`
+	// IsStoppedByAll is true if "stop all" on this node keeps the job paused.
+	IsStoppedByAll bool `xmlrpc:"stopped_by_all,omitempty"`
 }
 
 func (j JobName) namespec() process.Namespec {
@@ -51,9 +54,10 @@ func (o *operations) jobMethods() []rpc.Method {
 func (o *operations) listJobs() []JobName {
 	jobs := []JobName{}
 	isListed := map[process.Namespec]bool{}
+	paused := o.sup.StoppedByAll()
 	add := func(ns process.Namespec, isJob bool) {
 		if isJob && !isListed[ns] {
-			jobs = append(jobs, JobName{Group: ns.Group, Name: ns.Process})
+			jobs = append(jobs, JobName{Group: ns.Group, Name: ns.Process, IsStoppedByAll: slices.Contains(paused, ns)})
 			isListed[ns] = true
 		}
 	}

@@ -46,6 +46,7 @@ func (o *operations) locateMethod() rpc.Method {
 						location.IsPending = doctor.IsStartPending(verdicts[p.Namespec])
 						location.IsDesired = p.Desired && acceptsSequences
 						location.IsInterrupted = location.IsDesired && (hasPendingStart[p.Namespec] || isInterrupted(p))
+						location.IsStoppedByUser = p.StoppedByUser
 						location.Unreached = listUnreachedNodes(view, p)
 						location.NoMajority = o.explainMissingMajority(p)
 						locations = append(locations, location)

@@ -54,6 +54,10 @@ type ReplicaInfo struct {
 	Description string `xmlrpc:"description"`
 	// IsStoppedAsUnhealthy is true if the replica should run, but alive_action=stop has stopped it.
 	IsStoppedAsUnhealthy bool `xmlrpc:"stopped_unhealthy,omitempty"`
+	// IsStoppedByUser is true if a user's stop keeps the replica stopped. IsStoppedByAll is true if that stop is a "stop
+	// all" on the responding node.
+	IsStoppedByUser bool `xmlrpc:"stopped_by_user,omitempty"`
+	IsStoppedByAll  bool `xmlrpc:"stopped_by_all,omitempty"`
 }
 
 // ReplicaResult is the outcome of a start, stop or restart for one replica.
@@ -104,6 +108,8 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 		for _, r := range replicas {
 			info := ReplicaInfo{AppReplica: newAppReplica(p, r), Description: r.Reason}
 			info.IsStoppedAsUnhealthy = !r.IsStopped && r.Info != nil && r.Info.Replica.UnhealthyStop != ""
+			info.IsStoppedByUser = r.IsStoppedByUser
+			info.IsStoppedByAll = r.IsStoppedByAll
 			if r.Info != nil && info.State == r.Info.State.String() {
 				info.Description = cmp.Or(listing.Description(r.Info, now), r.Reason)
 			}

@@ -19,6 +19,8 @@ type ControlReplicas struct {
 	// IsLocal limits the request to the replicas that the local node holds, or has stopped with such a request. A job
 	// with one replica is still stopped or resumed in the whole cluster.
 	IsLocal bool
+	// IsStopOfAll is true if a local stop is part of a stop of all processes of the node.
+	IsStopOfAll bool
 	// Wait delays the reply until the replicas are RUNNING or have stopped.
 	Wait bool
 	// InTurn makes a restart go replica by replica, within the budget of each program. The name of a whole
@@ -109,7 +111,7 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 		default:
 			sel.names = map[string]bool{}
 			for _, v := range p.view.Replicas {
-				isHere := v.Identifier == s.cfg.Self || v.IsStoppedHere
+				isHere := v.Identifier == s.cfg.Self || v.IsStoppedHere || v.IsStoppedByAll
 				sel.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || isHere)
 			}
 		}
@@ -172,6 +174,7 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 	}
 	request := &replicaRequest{}
 	newStops := map[settings.Key]*program{}
+	stopsOfAll := map[settings.Key]process.NameList{}
 	for _, sel := range selections {
 		l := s.layoutOf(sel.program)
 		l.lastStop = localStop{}
@@ -184,6 +187,9 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 			keys = append(keys, s.selectionKey(sel, v.Index))
 			if r.IsLocal && r.Verb == VerbStop && !v.IsStopped && !l.isManualTask {
 				newStops[s.selectionKey(sel, v.Index)] = l.program
+			}
+			if r.IsStopOfAll {
+				stopsOfAll[s.selectionKey(sel, v.Index)] = s.addStopOfAll(v)
 			}
 		}
 		for _, v := range sel.lingering { // Such a copy becomes a replica again if its node is undrained meanwhile.
@@ -201,7 +207,8 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 		}
 	}
 	if r.IsLocal && r.Verb == VerbStop {
-		request.records = append(request.records, s.hostStopRecords(request.records)...)
+		stops := request.records
+		request.records = slices.Concat(stops, s.hostStopRecords(stops), stopOfAllRecords(stops, stopsOfAll))
 	}
 	if r.Verb == VerbRestart {
 		ctl.restart = newReplicaRestart(s, ctl, &request.claimant)

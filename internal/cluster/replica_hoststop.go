@@ -34,6 +34,40 @@ func (s *replicaScheduler) stoppedOn(r *replica) string {
 	return mark.Value
 }
 
+// stopOfAllRecords returns the records that accompany the marks of a host stop. nodes has their values by the key of
+// the stop.
+func stopOfAllRecords(stops []settings.Record, nodes map[settings.Key]process.NameList) []settings.Record {
+	return mapSlice(stops, func(stop settings.Record) settings.Record {
+		return settings.Record{Key: stopOfAllKey(stop.Key), Value: string(nodes[stop.Key])}
+	})
+}
+
+func stopOfAllKey(run settings.Key) settings.Key {
+	return settings.Key{Application: run.Application, Kind: settings.StopOfAll, Name: run.Name}
+}
+
+// stoppedByAllOn returns the nicks of the nodes whose "stop all" keeps a replica stopped. A release up to 0.6 does not
+// record the kind of a host stop, so each of its host stops counts.
+func (s *replicaScheduler) stoppedByAllOn(l *layout, r *replica) process.NameList {
+	nick := s.stoppedOn(r)
+	if nick == "" || l.isManualTask {
+		return ""
+	}
+	mark, _ := s.settings.current.Get(stopOfAllKey(r.request.Key))
+	if r.request.IsLaterThan(mark) {
+		return process.NewNameList(nick)
+	}
+	return process.NameList(mark.Value)
+}
+
+// addStopOfAll returns the value of stoppedByAllOn after a "stop all" on the local node. A stop by name stays one.
+func (s *replicaScheduler) addStopOfAll(r ReplicaView) process.NameList {
+	if r.IsStopped && r.stoppedByAllOn == "" {
+		return ""
+	}
+	return r.stoppedByAllOn.With(s.self.id.Nick)
+}
+
 // returnToHost assigns a stopped, pending replica to the node with the given nick, if that node can take it.
 func (s *replicaScheduler) returnToHost(l *layout, r *replica, nick string) {
 	for _, n := range l.nodes {
@@ -45,10 +79,19 @@ func (s *replicaScheduler) returnToHost(l *layout, r *replica, nick string) {
 }
 
 // StoppedHere returns the replicas that are stopped because a user has stopped the local node's processes.
-func (v *View) StoppedHere() (names []process.Namespec) {
+func (v *View) StoppedHere() []process.Namespec {
+	return v.replicaNames(func(r ReplicaView) bool { return r.IsStoppedHere || r.IsStoppedByAll })
+}
+
+// StoppedByAll returns the replicas that a "stop all" on the local node keeps stopped.
+func (v *View) StoppedByAll() []process.Namespec {
+	return v.replicaNames(func(r ReplicaView) bool { return r.IsStoppedByAll })
+}
+
+func (v *View) replicaNames(keep func(ReplicaView) bool) (names []process.Namespec) {
 	for _, p := range v.Programs {
 		for _, r := range p.Replicas {
-			if r.IsStoppedHere {
+			if keep(r) {
 				names = append(names, r.Name)
 			}
 		}

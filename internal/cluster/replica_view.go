@@ -83,6 +83,12 @@ type ReplicaView struct {
 	IsStopped bool
 	// IsStoppedHere is true if the replica's last request is a stop of the local node's processes.
 	IsStoppedHere bool
+	// IsStoppedByUser is true if the replica's last request is a stop.
+	IsStoppedByUser bool
+	// IsStoppedByAll is true if "stop all" on the local node has stopped the replica, and no user has started it or
+	// stopped it by name since. stoppedByAllOn lists all nodes for which that holds.
+	IsStoppedByAll bool
+	stoppedByAllOn process.NameList
 	// WillMove is true if the replica is leaving its node, or will leave when its turn comes.
 	WillMove bool
 	// WouldMoveIfFatal is true if the replica has been restarted automatically, and another node would try it if it
@@ -299,6 +305,9 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.CheckFailure = r.failedCheck.Reason
 	}
 	v.IsStoppedHere = s.stoppedOn(r) == s.self.id.Nick
+	v.IsStoppedByUser = r.request.Value == settings.Stopped
+	v.stoppedByAllOn = s.stoppedByAllOn(l, r)
+	v.IsStoppedByAll = v.stoppedByAllOn.Has(s.self.id.Nick)
 	if h := r.holder(); h != nil && (h.info != nil || h.isReplacing) {
 		v.Identifier = h.node.id.Identifier
 		v.Nick = h.node.id.Nick

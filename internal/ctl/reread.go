@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -153,9 +155,28 @@ func add(ctx context.Context, c *control, in *invocation) error {
 			return err
 		default:
 			c.printf("%s: added process group", name)
+			c.warnOfStoppedMembers(ctx, name)
 		}
 	}
 	return nil
+}
+
+// warnOfStoppedMembers names the processes of an added group that the cluster would start, had a user not stopped them.
+// It ignores errors, because the group has been added.
+func (c *control) warnOfStoppedMembers(ctx context.Context, group string) {
+	names := c.fetchLocations(ctx).Names(func(l operation.Location) bool {
+		return l.Group == group && l.IsStoppedByUser && l.StartSequence > 0 && len(l.Running) == 0
+	})
+	programs, _ := c.fetchReplicas(ctx, []string{group})
+	for _, r := range programs.Matching(func(r operation.Replica) bool { return r.IsStoppedByUser }) {
+		if !r.Program.IsManualTask {
+			names = append(names, r.Label())
+		}
+	}
+	if len(names) > 0 {
+		c.notef("warning: a user has stopped these processes, so they stay stopped until you start them: %s",
+			strings.Join(names, ", "))
+	}
 }
 
 func remove(ctx context.Context, c *control, in *invocation) error {

@@ -1,6 +1,9 @@
 package process
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // The types in this file classify human-readable messages. Code must branch on these types, never on the
 // message text. Their values are stored and sent to other nodes, so they must not change.
@@ -46,3 +49,14 @@ func NewNameList(names ...string) NameList { return NameList(strings.Join(names,
 
 // Names returns the names in the list.
 func (l NameList) Names() []string { return strings.Fields(string(l)) }
+
+// Has reports whether the list contains a name.
+func (l NameList) Has(name string) bool { return slices.Contains(l.Names(), name) }
+
+// With returns the list with a name appended, unless the list already contains that name.
+func (l NameList) With(name string) NameList {
+	if l.Has(name) {
+		return l
+	}
+	return NewNameList(append(l.Names(), name)...)
+}

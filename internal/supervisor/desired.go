@@ -95,6 +95,7 @@ func (s *Supervisor) withDesiredState(run bool, op operation) operation {
 		finish, err := op(ctx, m)
 		if !isRejected(err) {
 			s.recordDesiredRun(ctx, run, m)
+			s.endStopsOfAll(ctx, m)
 		}
 		return finish, err
 	}
@@ -238,7 +239,11 @@ func (s *Supervisor) forgetRemoved() {
 		return err != nil
 	}
 	// A replicated job needs its next run for catch_up when the Master assigns it to this node again.
-	s.jobs.drop(func(name string) bool { return gone(name) && !active.isReplicaName(process.ParseNamespec(name)) })
+	isGoneForGood := func(name string) bool { return gone(name) && !active.isReplicaName(process.ParseNamespec(name)) }
+	s.jobs.drop(isGoneForGood)
+	s.jobs.changeStopsOfAll(func(stops map[string]StopOfAll) {
+		maps.DeleteFunc(stops, func(name string, _ StopOfAll) bool { return isGoneForGood(name) })
+	})
 	s.updateDesired(func(w *DesiredState) {
 		maps.DeleteFunc(w.Processes, func(name string, _ DesiredProcess) bool { return gone(name) })
 	})

@@ -13,6 +13,8 @@ import (
 // Jobs is the state of scheduled processes that persists across daemon restarts, keyed by namespec.
 type Jobs struct {
 	Jobs map[string]Job `json:"jobs"`
+	// StopsOfAll also covers the replicas of services. Releases up to 0.6 drop it.
+	StopsOfAll map[string]StopOfAll `json:"stops_of_all,omitempty"`
 }
 
 // Job is the persistent state of one scheduled process.
@@ -41,19 +43,22 @@ const saveInterval = time.Second
 type jobs struct {
 	store JobStore
 
-	mu     sync.Mutex
-	byName map[string]Job
-	dirty  bool // dirty is true if byName has unsaved changes.
-	saving bool // saving is true while saveLoop runs.
+	mu         sync.Mutex
+	byName     map[string]Job
+	stopsOfAll map[string]StopOfAll
+	dirty      bool // dirty is true if the maps have unsaved changes.
+	saving     bool // saving is true while saveLoop runs.
 
 	// writing serializes the calls of save. It is acquired before mu.
 	writing lock
 }
 
 func loadJobs(memory JobStore) *jobs {
-	j := &jobs{store: memory, writing: newLock(), byName: map[string]Job{}}
+	j := &jobs{store: memory, writing: newLock(), byName: map[string]Job{}, stopsOfAll: map[string]StopOfAll{}}
 	if memory != nil {
-		maps.Copy(j.byName, memory.LoadJobs().Jobs)
+		stored := memory.LoadJobs()
+		maps.Copy(j.byName, stored.Jobs)
+		maps.Copy(j.stopsOfAll, stored.StopsOfAll)
 	}
 	return j
 }
@@ -145,11 +150,11 @@ func (j *jobs) save() {
 	j.writing.Lock()
 	defer j.writing.Unlock()
 	j.mu.Lock()
-	changed, now := j.dirty, maps.Clone(j.byName)
+	changed, now := j.dirty, Jobs{Jobs: maps.Clone(j.byName), StopsOfAll: maps.Clone(j.stopsOfAll)}
 	j.dirty = false
 	j.mu.Unlock()
 	if changed {
-		j.store.SaveJobs(Jobs{now})
+		j.store.SaveJobs(now)
 	}
 }
 

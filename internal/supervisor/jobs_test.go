@@ -198,7 +198,7 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 func TestNextRunBeforeStart(t *testing.T) {
 	memory := &jobKeeper{}
 	deps := func(d *Deps) {
-		memory.Jobs = Jobs{map[string]Job{
+		memory.Jobs = Jobs{Jobs: map[string]Job{
 			"late":    {Due: time.Now().Add(-time.Minute), Schedule: "@every 1h"},
 			"stopped": {Stopped: true},
 		}}

@@ -116,9 +116,10 @@ func (s *Supervisor) StartAll(ctx context.Context, wait bool) ([]Result, error) 
 	return s.startWithAbsentReplicas(ctx, "", s.current.Load().all(), wait)
 }
 
-// StopAll stops all running processes.
+// StopAll stops all running processes, and the schedules of all jobs. See also StoppedByAll.
 func (s *Supervisor) StopAll(ctx context.Context, wait bool) ([]Result, error) {
-	return applyUnlessRefused(ctx, s.stopMany, s.current.Load().all(), wait)
+	list := s.current.Load().all()
+	return applyUnlessRefused(s.beginStopOfAll(ctx, list), s.stopMany, list, wait)
 }
 
 // SignalAll sends a signal to all processes that have a child.
@@ -314,6 +315,7 @@ func (s *Supervisor) stopMany(ctx context.Context, list []*proc, wait bool) ([]R
 	reportStops := sync.OnceValue(s.reserveForStop(ctx, list))
 	results, err := applyToMany(ctx, s.dependentsFirst(list), canStop, s.stopUnnamed, wait, func(begun []*proc) {
 		s.recordDesiredRun(ctx, false, begun...)
+		s.endStopsOfAll(ctx, begun...)
 		shareErr = s.shareSchedules(ctx, false, begun...)
 		reportStops() // The stops are stored before the wait, which the client may abandon.
 	})

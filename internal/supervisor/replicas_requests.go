@@ -26,6 +26,8 @@ type ReplicaScheduler interface {
 	Knows(name process.Namespec) bool
 	// StoppedHere returns the replicas that a stop of this node's processes has stopped, even before a reboot.
 	StoppedHere() []process.Namespec
+	// StoppedByAll returns those of StoppedHere that StopAll has stopped, unless a user has also stopped them by name.
+	StoppedByAll() []process.Namespec
 	// Start returns one error for each name: nil, process.ErrAlreadyStarted, or why the replica does not run.
 	Start(ctx context.Context, names []process.Namespec, wait bool) []error
 	// Stop returns one error for each name: nil, process.ErrNotRunning, or why the stop has failed. It stores the stop

@@ -129,6 +129,7 @@ func (w *replicaWorld) setWebState(state process.State) {
 func (w *replicaWorld) ProgramChanged(p process.ReplicatedProgram) { w.note("offer %v", p.Replacing) }
 func (w *replicaWorld) ProgramRemoved(process.Namespec)            { w.note("withdraw") }
 func (w *replicaWorld) StoppedHere() []process.Namespec            { return nil }
+func (w *replicaWorld) StoppedByAll() []process.Namespec           { return nil }
 func (w *replicaWorld) Knows(name process.Namespec) bool {
 	return strings.HasPrefix(name.Process, "web")
 }

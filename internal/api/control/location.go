@@ -50,6 +50,8 @@ type Location struct {
 	IsDesired bool `xmlrpc:"desired,omitempty"`
 	// IsInterrupted is true if the process should run, but a restart is stopping it, or it has lost or lacks a node.
 	IsInterrupted bool `xmlrpc:"interrupted,omitempty"`
+	// IsStoppedByUser is true if a user has stopped the process or its application.
+	IsStoppedByUser bool `xmlrpc:"stopped_by_user,omitempty"`
 	// Unreached lists the nodes that were lost while they ran the process. The process may still run there.
 	Unreached []string `xmlrpc:"unreached,omitempty"`
 	// NoMajority explains why the responding node cannot get a lease for the process. It is set only for a required

@@ -75,6 +75,9 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	}
 	if verb == ops.Stop && err == nil {
 		o.warnOfUnreachedNodes(names)
+		if o.runner.ListsLastingStops && slices.Contains(names, "all") {
+			o.adviseOnLastingStops(ctx)
+		}
 	}
 	return cmp.Or(err, o.observerErr)
 }
@@ -99,7 +102,7 @@ func (o *operation) perform(ctx context.Context, a action, names []string) error
 				count++
 			}
 			err = o.actWithReplicas(ctx, a, names[:count])
-		case name == "all", IsSelection(name) && a.groupMethod != "":
+		case name == "all", IsSelection(name) && (a.groupMethod != "" || len(o.locations.selectedBy(name)) > 0):
 			err = o.actOnSelection(ctx, a, name)
 		default:
 			err = o.actOnOne(ctx, a, name)
@@ -120,6 +123,8 @@ func (o *operation) actOnSelection(ctx context.Context, a action, word string) e
 		return err
 	case routes != nil && o.followsSequence(a, word):
 		return o.actInSequence(ctx, a, word, routes)
+	case routes != nil && word == "all" && a.startsProcess:
+		return o.startAllByRoutes(ctx, a, routes)
 	case routes != nil:
 		return o.actOnRoutes(ctx, a, routes)
 	case word == "all":

@@ -38,6 +38,10 @@ type Replica struct {
 	IsSpare     bool   `xmlrpc:"spare"`
 	// IsStoppedAsUnhealthy is true if the replica should run, but alive_action=stop has stopped it.
 	IsStoppedAsUnhealthy bool `xmlrpc:"stopped_unhealthy"`
+	// IsStoppedByUser is true if a user's stop keeps the replica stopped. IsStoppedByAll is true if that stop is a "stop
+	// all" on the responding node.
+	IsStoppedByUser bool `xmlrpc:"stopped_by_user"`
+	IsStoppedByAll  bool `xmlrpc:"stopped_by_all"`
 
 	Program *Program `xmlrpc:"-"`
 }
@@ -88,6 +92,18 @@ func (all Programs) Find(word string) (found []Replica, isKnown bool) {
 func (all Programs) Has(word string) bool {
 	_, isKnown := all.Find(word)
 	return isKnown
+}
+
+// Matching returns the replicas that pass a filter.
+func (all Programs) Matching(keep func(Replica) bool) (found []Replica) {
+	for _, p := range all {
+		for _, r := range p.Replicas {
+			if keep(r) {
+				found = append(found, r)
+			}
+		}
+	}
+	return found
 }
 
 // isManualTask reports whether word is the program name of a manual task.

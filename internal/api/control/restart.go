@@ -105,6 +105,9 @@ func (o *operation) restartRolling(ctx context.Context, words []string) error {
 			}
 		}
 	}
+	if slices.Contains(words, "all") {
+		return o.resumeUnlistedJobs(ctx)
+	}
 	return nil
 }
 

@@ -225,7 +225,8 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 		}
 	}
 	hasReplicas := o.replicas.Has(word)
-	isPlain := !hasSpecialRoute && !hasReplicas && !o.isLimited(a) && !o.isInNamedApplication(word)
+	hasMethod := isAll || a.groupMethod != ""
+	isPlain := hasMethod && !hasSpecialRoute && !hasReplicas && !o.isLimited(a) && !o.isInNamedApplication(word)
 	followsSequence := o.followsSequence(a, word)
 	if isPlain && !followsSequence {
 		return nil, nil
@@ -270,6 +271,8 @@ func (o *operation) selectMembers(a action, local []string, managed map[string]r
 		isMember := isLocal
 		switch {
 		case o.isLeftOut(a, name), !isLocal && a.isConfined:
+			isMember = false
+		case a.verb == ops.Clear && !isLocal && r.isPlain(o.node): // The process has no logs on any node.
 			isMember = false
 		case r.viaMaster && isFinishedStep && isPartlyUp && !a.followsStop && !o.leavesNodeToRules(name):
 			// Supervisor repeats only the steps of the connected node, and the step may restore the data of another.

@@ -30,6 +30,8 @@ type Runner struct {
 	ExtraArgs string
 	// HasLocalNames applies [Programs.WithoutLocalNames] to the names of a request.
 	HasLocalNames bool
+	// ListsLastingStops makes a stop of all processes name those that stay stopped after a reboot.
+	ListsLastingStops bool
 }
 
 // Complete is like Run, but continues if the client disconnects, and collects the events. It returns an error only if

@@ -17,6 +17,7 @@ const (
 	Needs       Check = "needs"
 	Missing     Check = "missing"
 	Missed      Check = "missed"
+	Stopped     Check = "stopped"
 	Conflict    Check = "conflict"
 	Lost        Check = "lost"
 	Ports       Check = "ports"
@@ -181,6 +182,12 @@ var checkTable = []struct {
 			health:         "missed",
 			MayBeBlameless: true,
 			alerts:         []AlertPolicy{{Subject: ProgramSubject}},
+		},
+		{
+			Check: Stopped,
+			Meaning: "`stop all` has stopped a job or a replica, and that node's daemon has started again since, " +
+				"without `restore_state`.",
+			Remedy: "Start it. If it should stay stopped, stop it by its name, which ends the warning.",
 		},
 		{
 			Check:   Conflict,

@@ -9,12 +9,13 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // StopJobs implements child.Leases and api.Owners.
 func (p *Part) StopJobs(ctx context.Context, names []process.Namespec) error {
-	requests := p.requestSchedules(names, true)
+	requests := p.requestSchedules(names, scheduleRequest{isStop: true, isStopOfAll: supervisor.IsStopOfAll(ctx)})
 	// One lease duration is long enough for the voters to elect a leader.
 	ctx, cancel := context.WithTimeout(ctx, p.duration())
 	defer cancel()
@@ -34,7 +35,7 @@ func (p *Part) StopJobs(ctx context.Context, names []process.Namespec) error {
 }
 
 // ResumeJobs implements child.Leases and api.Owners.
-func (p *Part) ResumeJobs(names []process.Namespec) { p.requestSchedules(names, false) }
+func (p *Part) ResumeJobs(names []process.Namespec) { p.requestSchedules(names, scheduleRequest{}) }
 
 // WithdrawStops implements child.Leases.
 func (p *Part) WithdrawStops(names []process.Namespec) {
@@ -45,15 +46,23 @@ func (p *Part) WithdrawStops(names []process.Namespec) {
 	}))
 }
 
+// scheduleRequest is a user's request for the schedules of jobs. The zero value resumes them.
+type scheduleRequest struct{ isStop, isStopOfAll bool }
+
 // requestSchedules persists a user's request to stop or resume scheduled jobs, and wakes the driver to
 // replicate it.
-func (p *Part) requestSchedules(names []process.Namespec, stopped bool) lease.Histories {
+func (p *Part) requestSchedules(names []process.Namespec, request scheduleRequest) lease.Histories {
 	requests := lease.Histories{}
 	p.mu.Lock() // The lock keeps two requests from getting the same timestamp.
 	known := p.histories.get()
 	for _, ns := range names {
-		clock := max(time.Now().UnixMicro(), known[ns.String()].Schedule.Clock+1)
-		state := lease.ScheduleState{Stopped: stopped, Clock: clock, Node: p.deps.Cluster.Nick()}
+		before := known[ns.String()].Schedule
+		clock := max(time.Now().UnixMicro(), before.Clock+1)
+		state := lease.ScheduleState{Stopped: request.isStop, Clock: clock, Node: p.deps.Cluster.Nick()}
+		isStoppedByName := before.Stopped && before.StoppedByAllOn == ""
+		if request.isStopOfAll && !isStoppedByName {
+			state.StoppedByAllOn = before.StoppedByAllOn.With(state.Node)
+		}
 		requests[ns.String()] = lease.History{Schedule: state}
 	}
 	p.histories.add(requests)

@@ -27,6 +27,7 @@ func (m *Part) ownChecks() []check {
 		{cost: cheap, find: func(context.Context) []doctor.Problem {
 			return doctor.StalledListeners(m.deps.Supervisor.StalledListeners())
 		}},
+		{cost: cheap, find: m.forgottenStops},
 		{cost: costly, find: m.configurationProblems, inputs: m.configurationInputs},
 		{cost: costly, find: m.placementProblems},
 		{cost: costly, find: m.runtimeProblems},
@@ -48,6 +49,15 @@ func (m *Part) pendingProcesses(context.Context) (found []doctor.Problem) {
 		found = append(found, doctor.PendingProcess(m.deps.History.Node(), &p.Info, p.Spec)...)
 	}
 	return found
+}
+
+// forgottenStops returns the jobs and replicas that a "stop all" before the start of this daemon keeps stopped.
+func (m *Part) forgottenStops(context.Context) []doctor.Problem {
+	node := ""
+	if m.deps.Cluster != nil {
+		node = m.deps.History.Node()
+	}
+	return doctor.ForgottenStops(m.deps.Scheduler.View(), node, m.deps.Supervisor.ForgottenStops())
 }
 
 // hostProblems checks the disks, the logs, the memory and the file descriptors.

@@ -54,6 +54,15 @@ func (s replicaScheduler) StoppedHere() []process.Namespec {
 	return n.View().StoppedHere()
 }
 
+// StoppedByAll implements supervisor.ReplicaScheduler.
+func (s replicaScheduler) StoppedByAll() []process.Namespec {
+	n := s.local.node.Load()
+	if n == nil {
+		return nil
+	}
+	return n.View().StoppedByAll()
+}
+
 // AddMissing implements supervisor.ReplicaScheduler.
 func (s replicaScheduler) AddMissing(missing *dependency.Missing, need process.Dependency) bool {
 	n := s.local.node.Load()
@@ -96,10 +105,11 @@ func (s replicaScheduler) control(
 		return program != nil && program.Options.IsOnAllNodes
 	}
 	result, err := n.Ask(ctx, cluster.ControlReplicas{
-		Verb:    verb,
-		Names:   known,
-		IsLocal: supervisor.IsForHeldReplicas(ctx) || slices.ContainsFunc(known, isOnAllNodes),
-		Wait:    wait,
+		Verb:        verb,
+		Names:       known,
+		IsLocal:     supervisor.IsForHeldReplicas(ctx) || slices.ContainsFunc(known, isOnAllNodes),
+		IsStopOfAll: supervisor.IsStopOfAll(ctx),
+		Wait:        wait,
 	})
 	outcomes, _ := result.([]cluster.ReplicaOutcome) // A rejected request has no result.
 	byName := map[process.Namespec][]cluster.ReplicaOutcome{}
