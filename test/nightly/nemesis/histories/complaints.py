@@ -5,7 +5,7 @@ from .journal import Problem, program_of
 from .rest import Rest
 from .script import HOSTS
 from .sets import MANAGED, STEPS, allowed_hosts
-from .wishes import DB, JOB
+from .wishes import DB, JOB, Unit
 
 # These checks say that a process is down or waits.
 GAP_CHECKS = ("fatal", "exited", "missing", "needs", "degraded", "placement", "unstable")
@@ -19,6 +19,11 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
         return True
     if problem.check in GAP_CHECKS and _has_gap(program, rest):
         return True
+    if problem.check == "stopped":
+        return any(
+            is_about(problem, unit) and not rest.copies(unit) and any(map(rest.wishes.has_outlived_daemon, stops))
+            for unit, stops in rest.wishes.possible_stops_of_all.items()
+        )
     if problem.check in ("flapping", "unstable"):
         has_failed = any(life.has_failed and life.program == program for life in rest.all_lives)
         return has_failed and journal.allow(Exempt.FLAPPING_LASTS)
@@ -40,6 +45,11 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
     if problem.check == "deploy":
         return any(event.action == "apply" and event.status != 0 for event in journal.events)
     return False
+
+
+def is_about(problem: Problem, unit: Unit) -> bool:
+    """Reports whether a problem is named after the process of a job or a replica."""
+    return program_of(problem.name) == unit.program and problem.name.endswith(unit.instance)
 
 
 def _has_gap(program: str, rest: Rest) -> bool:

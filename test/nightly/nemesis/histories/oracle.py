@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 
 from .alerts import find_falsehood, is_planned
-from .complaints import is_justified
+from .complaints import is_about, is_justified
 from .exceptions import Exempt
 from .journal import PROCESS_VERBS, Event, Journal, Problem, program_of
 from .lives import Life
@@ -45,6 +45,7 @@ def check_processes(rest: Rest) -> Iterator[Finding]:
 def check_gaps(rest: Rest, problems: list[Problem] | None) -> Iterator[Finding]:
     """2. Only a stopped dependency or a drained or absent host excuses a gap, and doctor must name it.
 
+    doctor must also name the jobs and replicas that `stop all` keeps stopped after a reboot of its host.
     If problems is None, only the first half is checked.
     """
     unavailable = rest.wishes.drained | (set(HOSTS) - set(rest.present))
@@ -60,6 +61,11 @@ def check_gaps(rest: Rest, problems: list[Problem] | None) -> Iterator[Finding]:
             yield Finding(
                 2, f"doctor hides that {unit.program} is down", f"it lists {[each.text for each in problems]}"
             )
+    if problems is None or len(rest.present) < len(HOSTS):
+        return
+    for unit, stop in rest.wishes.forgotten_stops().items():
+        if unit in rest.units() and not any(each.check == "stopped" and is_about(each, unit) for each in problems):
+            yield Finding(2, f"doctor hides that {unit.program} stays stopped", f"{unit}, after {stop} and a reboot")
 
 
 def check_collateral(rest: Rest, events: list[Event]) -> Iterator[Finding]:
@@ -229,7 +235,13 @@ def check_advice(advised: list[tuple[Problem, Event]], before: Rest, after: Rest
     for problem, event in advised:
         program = program_of(problem.name)
         is_curable = after.version.edition(program) != BROKEN and program not in (*STEPS, "backup")
-        if is_curable and not any(unit.program == program for unit in running):
+        if problem.check == "stopped":
+            # The job and each replica have their own warning. A replica may still wait for a stopped dependency.
+            for unit in after.units():
+                may_wait = after.lacks_dependency(unit) or after.find_lasting_exception(unit)
+                if is_about(problem, unit) and not after.copies(unit) and not may_wait:
+                    yield Finding(9, f"the advice for {program} does not work", f"{event}: {event.output}")
+        elif is_curable and not any(unit.program == program for unit in running):
             yield Finding(
                 9, f"the advice for {program} does not work", f"{event} ends with {event.status}: {event.output}"
             )

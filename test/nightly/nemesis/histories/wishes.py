@@ -1,5 +1,6 @@
 """What the operator has asked for. A command whose result is unknown leaves several states possible."""
 
+import math
 import re
 from collections import defaultdict
 from typing import NamedTuple
@@ -12,6 +13,7 @@ from .sets import DEPENDENTS, MANAGED, STEPS, WORKERS, Version
 
 RUN, STOP = "run", "stop"
 PLAIN = ("agent", "proxy", "other")
+REPLICATED = ("worker", "billing", "backup")
 
 
 class Unit(NamedTuple):
@@ -57,11 +59,22 @@ class Wishes:
         self.workers = {WORKERS}
         self.drained: set[str] = set()
         self.stopped_by_all: dict[Unit, Event] = {}  # the `stop all` that was the last command for a unit
+        # These are the `stop all` that may keep a job or a replica stopped, so that doctor may warn after a reboot.
+        self.possible_stops_of_all: defaultdict[Unit, list[Event]] = defaultdict(list)
+        # These are the `stop all` that have certainly stopped a job or a replica that should have run until then.
+        self.certain_stops_of_all: dict[Unit, Event] = {}
         self.last_commands: dict[Unit, Event] = {}
         self.may_conflict: set[Unit] = set()
 
     def all_units(self) -> set[Unit]:
         return {unit for version in self.versions for unit in units_of(version, max(self.workers))}
+
+    def has_outlived_daemon(self, stop: Event) -> bool:
+        """Reports whether the host of a `stop all` has started its daemon again since, without restore_state."""
+        return "restore-state" not in self.journal.features and any(
+            each.host == stop.line.host and each.kind != "cut" and stop.began < each.ended < math.inf
+            for each in self.journal.absences
+        )
 
     def named_units(self, event: Event) -> set[Unit]:
         """Returns the units on which a start, a stop or a restart acts. For `all`, these are the host's processes."""
@@ -124,6 +137,8 @@ class Wishes:
             possible = {state}
             if not is_certain or self._is_contested(unit, event):
                 possible |= self.states[unit] | ({STOP} if event.action == "restart" else set())
+            if unit.program in REPLICATED:
+                self._record_origin_of_stop(unit, event, is_certain and not self._is_contested(unit, event))
             self.states[unit] = possible
             self.last_commands[unit] = event
             self.stopped_by_all.pop(unit, None)
@@ -131,6 +146,15 @@ class Wishes:
                 self.stopped_by_all[unit] = event
             if unit.program in MANAGED:
                 self._record_reach_of_managed_command(unit, event)
+
+    def _record_origin_of_stop(self, unit: Unit, event: Event, is_certain: bool) -> None:
+        """Notes whether `stop all` keeps a unit stopped after a command. The unit must still have its earlier states."""
+        if event.action != "stop" or event.name != "all":
+            self.certain_stops_of_all.pop(unit, None)
+            if is_certain and event.name != "all":
+                self.possible_stops_of_all.pop(unit, None)
+        elif is_certain and self.states[unit] == {RUN}:
+            self.certain_stops_of_all[unit] = event
 
     def _is_contested(self, unit: Unit, event: Event) -> bool:
         """Reports whether an earlier command for the unit was still running, and may therefore have acted last."""
@@ -150,6 +174,11 @@ class Wishes:
 
     def _record_reach_of_all(self, event: Event) -> set[Unit]:
         """Returns the units that `all` certainly reaches although they do not run on its host."""
+        may_leave_stopped = event.action == "stop" or event.action == "restart" and not self._is_certain(event)
+        for unit in self.all_units():
+            # The command also covers the units of its host that are already stopped, and does not print those.
+            if may_leave_stopped and unit.program in REPLICATED:
+                self.possible_stops_of_all[unit].append(event)
         if event.action == "stop":
             # A host reaches the job only if it may run it, so the command has to say whether it has paused the job.
             has_paused_job = "backup" in event.output and self.journal.allow(Exempt.ALL_REACHES_JOB)
@@ -236,8 +265,18 @@ class Wishes:
             elif command and self.journal.absences_during(command.began, command.ended):
                 self._also_allow(unit, RUN, Exempt.OUTDATED_NODE_BOOTS_ALONE)
 
+    def forgotten_stops(self) -> dict[Unit, Event]:
+        """Returns the units of which doctor must warn, each with the `stop all` that keeps it stopped."""
+        return {
+            unit: stop
+            for unit, stop in self.certain_stops_of_all.items()
+            if unit in self.stopped_by_all and self.states[unit] == {STOP} and self.has_outlived_daemon(stop)
+        }
+
     def note_running(self, lives: list[Life]) -> None:
         """Notes what runs on the whole site at rest. Only a later command may stop it, so its state is certain."""
         for life in lives:
             if life.program not in STEPS:
                 self.states[unit_of(life)] = {RUN}
+                self.certain_stops_of_all.pop(unit_of(life), None)
+                self.possible_stops_of_all.pop(unit_of(life), None)
