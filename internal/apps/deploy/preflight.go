@@ -235,6 +235,7 @@ func (d *driver) preflightCluster(
 	}
 	setScope(&t.Request, preflights, d.view())
 	d.draftReplicas(t, c.master, hasMaster && !master.KnowsReplicas)
+	t.checkAwaitedExits(d.deps.Scheduler.View(), o)
 	t.planPace(d.deps.Scheduler.View(), c, o)
 	d.draftSpares(t)
 	t.planPrelude(d.view())

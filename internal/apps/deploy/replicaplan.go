@@ -20,6 +20,8 @@ type replicaPreflight struct {
 	HasOthers bool `json:"has_others,omitempty"`
 	// Limits holds the nodes options of the programs that need replicas, including programs that this node lacks.
 	Limits []config.NodeSelector `json:"limits,omitempty"`
+	// AwaitedExits is empty in responses from releases up to 0.6.
+	AwaitedExits []awaitedExit `json:"awaited_exits,omitempty"`
 }
 
 // preflightReplicas compares the affected programs among the groups of a version with the active ones.
@@ -41,6 +43,7 @@ func (l *localNode) preflightReplicas(groups []config.Group, affects func(*proce
 	kept := map[process.Namespec]*config.ReplicaTemplate{}
 	for _, t := range affectedTemplates(groups, affects) {
 		kept[t.Name()] = t
+		found.AwaitedExits = append(found.AwaitedExits, listAwaitedExits(t)...)
 		found.Programs = append(found.Programs, process.ReplicatedProgram{
 			Group:          t.Name().Group,
 			Program:        t.Program,
