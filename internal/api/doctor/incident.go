@@ -118,6 +118,8 @@ type incident struct {
 	node     string
 	findings []Problem
 	symptoms []Symptom
+	// isEarlierMaintenance is true for the failed requests of a maintenance window that began before the last roll-out.
+	isEarlierMaintenance bool
 }
 
 // problems returns the problem of the incident, if it is open. A process that is no replica also keeps the other

@@ -238,6 +238,31 @@ func TestSuspectOfRequests(t *testing.T) {
 	}
 }
 
+func TestEarlierMaintenanceBlamesNoDeploy(t *testing.T) {
+	for name, tt := range map[string]struct {
+		pageBefore int
+		// onset is the time from the start of the deploy to the first failed request.
+		onset       time.Duration
+		isMostly503 bool
+		want        string
+	}{
+		"the deploy saw the window":    {pageBefore: 503, onset: time.Second, isMostly503: true, want: "logs shop:api"},
+		"only visitors saw the window": {pageBefore: 302, onset: -time.Second, isMostly503: true, want: "logs shop:api"},
+		"broken behind the window":     {pageBefore: 503, onset: time.Second, want: "rollback shop"},
+		"503 since the deploy":         {pageBefore: 200, onset: time.Second, isMostly503: true, want: "rollback shop"},
+	} {
+		s := newStage(t)
+		r := &s.Rollouts[0]
+		r.ID.StartedAt, r.Clock = s.Now.UnixMilli(), s.Now.UnixMicro()
+		r.PagesBefore = rollout.PagesBefore{{Program: s.program.Name, Response: rollout.PageResponse{Status: tt.pageBefore}}}
+		f := RequestFailures{Since: s.Now.Add(tt.onset), Requests: 90, Failed: 90, IsMostly503: tt.isMostly503}
+		s.pass(time.Minute)
+		if p := FailingRequests(s.program, f, s.Facts); p.Command != "supervisorctl "+tt.want {
+			t.Errorf("%s: got %+v, want %q", name, p, tt.want)
+		}
+	}
+}
+
 func TestFailureDoesNotDateFromALeak(t *testing.T) {
 	s := newStage(t)
 	s.Previous = []Problem{{Name: "shop:api", Check: Leak, Instance: incidentPrefix, Since: s.Now.Add(-time.Hour)}}

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // RequestFailures describes the lasting failures of the requests that enter at one node.
@@ -14,6 +16,8 @@ type RequestFailures struct {
 	Requests, Failed uint64
 	// Abandoned counts the Failed requests whose visitors gave up without a response.
 	Abandoned uint64
+	// IsMostly503 is true if most of the Failed requests got the status of maintenance mode.
+	IsMostly503 bool
 	// Paths has a line for each of the most frequent failures.
 	Paths []string
 	// Good counts the requests that the version had served well.
@@ -57,7 +61,17 @@ func FailingRequests(program *cluster.ProgramView, f RequestFailures, facts Fact
 		name:     program.Name,
 		program:  program,
 		symptoms: []Symptom{requestSymptom(program, f, &facts)},
+
+		isEarlierMaintenance: r != nil && f.isMaintenanceFromBefore(r, program.Name),
 	}
 	in.addSuspect(&p)
 	return p
+}
+
+// isMaintenanceFromBefore reports whether the failures are those of a maintenance window that was open when a roll-out
+// began. Either the roll-out's own request or the visitors' requests show that.
+func (f RequestFailures) isMaintenanceFromBefore(r *rollout.Rollout, program process.Namespec) bool {
+	before := r.FindPageBefore(program)
+	wasOpen := before != nil && before.Status == 503 || f.Since.Before(time.UnixMilli(r.ID.StartedAt))
+	return f.IsMostly503 && wasOpen
 }

@@ -139,7 +139,7 @@ func (in *incident) mayBeCausedByCode(p *Problem) bool {
 
 func (in *incident) suspectDeploy(p *Problem) *suspect {
 	r := in.facts.findRollout(in.name.Group)
-	if r == nil || !in.mayBeCausedByCode(p) {
+	if r == nil || !in.mayBeCausedByCode(p) || in.isEarlierMaintenance {
 		return nil
 	}
 	first, version := in.symptoms[0], r.Complete()

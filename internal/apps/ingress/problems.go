@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/apps/ingress/launch"
+	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/apps/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -106,6 +107,7 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 		if f, ok := failing[program.Name]; ok {
 			facts := doctor.RequestFailures{Node: c.Self.Nick, Since: f.Since, Requests: f.Requests, Failed: f.Failed}
 			facts.Abandoned = f.Abandoned
+			facts.IsMostly503 = isMostly503(f.Paths)
 			facts.HasEndedWithVersion = f.HasEndedWithVersion
 			facts.Paths = describePaths(f.Paths, c.Settings.SecretValues(program.Name.Group))
 			facts.Good, facts.GoodStart = f.Good.Requests, f.GoodStart
@@ -114,4 +116,16 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 		}
 	}
 	return found
+}
+
+// isMostly503 reports whether most of the failures in paths have the status of maintenance mode.
+func isMostly503(paths []route.FailedPath) bool {
+	var all, unavailable uint64
+	for _, p := range paths {
+		all += p.Count
+		if p.Status == 503 {
+			unavailable += p.Count
+		}
+	}
+	return 2*unavailable > all
 }
