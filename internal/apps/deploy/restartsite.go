@@ -13,7 +13,7 @@ import (
 func (p *Part) BeginSiteCheck(ctx context.Context, programs []process.Namespec) api.SiteCheck {
 	before := p.pages.SiteCheck().AskBefore(ctx, programs)
 	return func(ctx context.Context, program process.Namespec) (api.SiteResult, error) {
-		result, err := p.pages.SiteCheck().Conclude(ctx, []process.Namespec{program}, before)
+		result, err := p.pages.SiteCheck().Conclude(ctx, []process.Namespec{program}, before, nil)
 		return api.SiteResult{Failure: strings.Join(result.Failures, "; "), Warning: strings.Join(result.Warnings, "; ")}, err
 	}
 }

@@ -24,7 +24,7 @@ func (d *driver) checkSite(ctx context.Context, r *rollout.Rollout) rollout.Outc
 			before = append(before, rollout.PageBefore{Program: program, Response: *response})
 		}
 	}
-	result, err := d.pages.SiteCheck().Conclude(ctx, programs, before)
+	result, err := d.pages.SiteCheck().Conclude(ctx, programs, before, r.ListNewPages())
 	o := rollout.Outcome{Err: err, Failing: limitLines(result.Failures)}
 	for _, text := range limitLines(result.Warnings) {
 		o.Notes = append(o.Notes, progress.Message("warning: "+text))

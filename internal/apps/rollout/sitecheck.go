@@ -51,6 +51,18 @@ func (o *Request) FindPageBefore(program process.Namespec) *PageResponse {
 	return o.PagesBefore.Find(change.Predecessor)
 }
 
+// ListNewPages returns the programs whose front page did not exist before the roll-out. A rollback has none, because its
+// version may have served earlier.
+func (o *Request) ListNewPages() (programs []process.Namespec) {
+	for _, c := range o.Replicas {
+		hasPredecessor := c.Predecessor != process.Namespec{}
+		if !o.ReusesVersion && !hasPredecessor && !o.HasOldPage(c.Program) {
+			programs = append(programs, c.Program)
+		}
+	}
+	return programs
+}
+
 // takePagesBefore restores r.PagesBefore from o, another copy of the same roll-out. An older daemon drops that field
 // when it forwards a roll-out.
 func (r *Rollout) takePagesBefore(o *Rollout) {

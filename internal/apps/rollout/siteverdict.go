@@ -13,6 +13,16 @@ import (
 // Serves reports whether the response passes the site check. Unlike IsGood, it accepts status 400.
 func (r PageResponse) Serves() bool { return r.Status != 0 && r.Status < 500 }
 
+// SiteStatus returns the status of a page whose first response has the status first, and whose redirects end with the
+// status final, or with 0 if they lead nowhere. A server error behind a redirect counts. Status 503 does not, because an
+// app may redirect to its maintenance page.
+func SiteStatus(first, final int) int {
+	if final >= 500 && final != 503 {
+		return final
+	}
+	return first
+}
+
 // PagesBefore holds the one response that each program gave before a command. It omits the programs that had no replica
 // to ask.
 type PagesBefore []PageBefore
@@ -48,6 +58,8 @@ const (
 type SiteEvidence struct {
 	// Before is the response from before the command. It is nil if no replica could be asked, as in a first deploy.
 	Before *PageResponse
+	// IsNew is true if the page did not exist before the command. It affects only the advice.
+	IsNew bool
 	// Final has the latest response of each replica that was asked after the command.
 	Final []PageResponse
 	// PassesReadyCheck is true if one of those replicas passes an HTTP ready_check.
@@ -64,21 +76,40 @@ func (e SiteEvidence) MayBeAPI() bool {
 
 func (e SiteEvidence) hasServed() bool { return e.Before != nil && e.Before.Serves() }
 
+// HasNeverServed reports whether the page is known to have failed ever since it was new. Only then may the check advise
+// a ready_check, which would excuse the outage of any other page too.
+func (e SiteEvidence) HasNeverServed() bool {
+	return e.MayBeAPI() && (e.IsNew || e.Problem != nil && e.Problem.HasNeverServed)
+}
+
+// isAPI reports whether the program needs no front page.
+func (e SiteEvidence) isAPI() bool { return e.PassesReadyCheck && e.MayBeAPI() }
+
+// isInMaintenance reports whether the page did not serve before the command, and now gives only status 503. A page that
+// has failed an earlier check with that status is not in maintenance mode, so that repeating the command fails again.
+func (e SiteEvidence) isInMaintenance() bool {
+	hasOtherStatus := slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
+	hasFailedWith503 := e.Problem != nil && e.Problem.HasStatus503()
+	return e.Before != nil && !e.hasServed() && !hasOtherStatus && !hasFailedWith503
+}
+
 // Judge decides the site check. The page passes if at least one response serves. Otherwise the check fails, with one
 // exception: it only warns if the page did not serve before the command either, and the program is in maintenance mode
-// or is an API without a front page. A new program can be such an API, but cannot have been in maintenance mode. The
-// exception does not apply while an earlier failure is on record, so that repeating a failed command fails again. Only an
-// API that has failed for lack of a ready_check may add one, because nothing else could end its problem.
+// or is an API without a front page. A new program can be such an API, but cannot have been in maintenance mode.
 func (e SiteEvidence) Judge() SiteVerdict {
-	hasOtherStatus := slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
-	isInMaintenance := e.Before != nil && !e.hasServed() && !hasOtherStatus
 	switch {
 	case len(e.Final) == 0:
 		return SiteSkipped
 	case slices.ContainsFunc(e.Final, PageResponse.Serves):
 		return SitePasses
-	case isInMaintenance && e.Problem == nil, e.PassesReadyCheck && e.MayBeAPI():
+	case e.isInMaintenance(), e.isAPI():
 		return SiteWarns
 	}
 	return SiteFails
+}
+
+// EndsProblem reports whether the check ends an open problem, because the page serves or the program needs none.
+// Maintenance mode ends no problem, because it hides whether the fix works.
+func (e SiteEvidence) EndsProblem() bool {
+	return e.Problem != nil && (e.Judge() == SitePasses || e.isAPI())
 }

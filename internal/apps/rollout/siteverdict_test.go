@@ -13,6 +13,7 @@ func TestSiteVerdict(t *testing.T) {
 		final               []int
 		isReady, hasProblem bool
 		lackedCheck         bool
+		finding             string
 		want                SiteVerdict
 	}{
 		"no replica":                     {before: 200, hasProblem: true, want: SiteSkipped},
@@ -30,7 +31,8 @@ func TestSiteVerdict(t *testing.T) {
 		"maintenance mode":               {before: 503, final: []int{503, 503}, want: SiteWarns},
 		"API":                            {before: 500, final: []int{500}, isReady: true, want: SiteWarns},
 		"API that hangs":                 {before: noResponse, final: []int{noResponse}, isReady: true, want: SiteWarns},
-		"repeated with 503":              {before: 503, final: []int{503}, hasProblem: true, want: SiteFails},
+		"repeated with 503":              {before: 503, final: []int{503}, hasProblem: true, finding: "/ gives status 503", want: SiteFails},
+		"fix in maintenance mode":        {before: 500, final: []int{503}, hasProblem: true, finding: "/ gives status 500", want: SiteWarns},
 		"repeated with ready_check":      {before: 500, final: []int{500}, isReady: true, hasProblem: true, want: SiteFails},
 		"API that has added its ready_check": {
 			before: 500, final: []int{500}, isReady: true, hasProblem: true, lackedCheck: true, want: SiteWarns,
@@ -38,7 +40,7 @@ func TestSiteVerdict(t *testing.T) {
 	} {
 		e := SiteEvidence{PassesReadyCheck: c.isReady}
 		if c.hasProblem {
-			e.Problem = &settings.PageProblem{MayBeAPI: c.lackedCheck}
+			e.Problem = &settings.PageProblem{Finding: c.finding, MayBeAPI: c.lackedCheck}
 		}
 		if c.before != notAsked {
 			e.Before = &PageResponse{Status: c.before}
@@ -48,6 +50,44 @@ func TestSiteVerdict(t *testing.T) {
 		}
 		if got := e.Judge(); got != c.want {
 			t.Errorf("%s: got verdict %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestMaintenanceEndsNoProblem(t *testing.T) {
+	e := SiteEvidence{Before: &PageResponse{Status: 500}, Problem: &settings.PageProblem{Finding: "/ gives status 500"}}
+	for status, want := range map[int]bool{200: true, 500: false, 503: false} {
+		e.Final = []PageResponse{{Status: status}}
+		if got := e.EndsProblem(); got != want {
+			t.Errorf("status %d: got %v, want %v", status, got, want)
+		}
+	}
+}
+
+func TestSiteStatus(t *testing.T) {
+	for final, want := range map[int]int{0: 302, 200: 302, 400: 302, 500: 500, 502: 502, 503: 302} {
+		if got := SiteStatus(302, final); got != want {
+			t.Errorf("a redirect to status %d: got %d, want %d", final, got, want)
+		}
+	}
+}
+
+func TestHasNeverServed(t *testing.T) {
+	bad := &PageResponse{Status: 500}
+	sinceNew := &settings.PageProblem{MayBeAPI: true, HasNeverServed: true}
+	for name, c := range map[string]struct {
+		evidence SiteEvidence
+		want     bool
+	}{
+		"first deploy":           {evidence: SiteEvidence{IsNew: true}, want: true},
+		"repeated first deploy":  {evidence: SiteEvidence{Before: bad, Problem: sinceNew}, want: true},
+		"has served since":       {evidence: SiteEvidence{Before: &PageResponse{Status: 200}, Problem: sinceNew}},
+		"outage":                 {evidence: SiteEvidence{Before: bad}},
+		"outage of all replicas": {},
+		"repeated in an outage":  {evidence: SiteEvidence{Before: bad, Problem: &settings.PageProblem{MayBeAPI: true}}},
+	} {
+		if got := c.evidence.HasNeverServed(); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

@@ -7,22 +7,36 @@ import (
 
 // A PageProblem is the value of a BadPage record.
 type PageProblem struct {
-	// Finding describes the response for users.
+	// Finding describes the response for users. If the response has a status, Finding ends with "status" and its number.
+	// That ending is part of the stored format.
 	Finding string
 	// MayBeAPI is true if the page did not serve before the command either, and the program had no HTTP ready_check.
 	MayBeAPI bool
+	// HasNeverServed is true if the page has failed ever since it was new. It is false in the records of release 0.6.
+	HasNeverServed bool
 }
+
+// neverServedMark ends the value of a record with HasNeverServed. Release 0.6 shows it as a part of the finding.
+const neverServedMark = " (never served)"
+
+// HasStatus503 reports whether the page has failed with the status of maintenance mode.
+func (p PageProblem) HasStatus503() bool { return strings.HasSuffix(p.Finding, " status 503") }
 
 // BadPageKey returns the key of the BadPage record of a program.
 func BadPageKey(app, program string) Key { return Key{Application: app, Kind: BadPage, Name: program} }
 
 // Record returns the record that stores the problem for a program.
 func (p PageProblem) Record(app, program string) Record {
-	return Record{Key: BadPageKey(app, program), Value: strconv.FormatBool(p.MayBeAPI) + " " + p.Finding}
+	value := strconv.FormatBool(p.MayBeAPI) + " " + p.Finding
+	if p.HasNeverServed {
+		value += neverServedMark
+	}
+	return Record{Key: BadPageKey(app, program), Value: value}
 }
 
 // PageProblem returns the value of a BadPage record.
 func (r Record) PageProblem() PageProblem {
 	mayBeAPI, finding, _ := strings.Cut(r.Value, " ")
-	return PageProblem{Finding: finding, MayBeAPI: mayBeAPI == "true"}
+	finding, hasNeverServed := strings.CutSuffix(finding, neverServedMark)
+	return PageProblem{Finding: finding, MayBeAPI: mayBeAPI == "true", HasNeverServed: hasNeverServed}
 }

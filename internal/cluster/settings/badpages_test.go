@@ -12,3 +12,21 @@ func TestPageProblemIsStable(t *testing.T) {
 		}
 	}
 }
+
+func TestPageProblemEndings(t *testing.T) {
+	for value, tt := range map[string]struct {
+		problem PageProblem
+		is503   bool
+	}{
+		"false / gives status 500": {problem: PageProblem{Finding: "/ gives status 500"}},
+		"true / gives status 503":  {problem: PageProblem{Finding: "/ gives status 503", MayBeAPI: true}, is503: true},
+		"true / gives status 503 (never served)": {
+			problem: PageProblem{Finding: "/ gives status 503", MayBeAPI: true, HasNeverServed: true}, is503: true,
+		},
+	} {
+		record := tt.problem.Record("shop", "web")
+		if got := record.PageProblem(); record.Value != value || got != tt.problem || got.HasStatus503() != tt.is503 {
+			t.Errorf("%q: stored %q, and read %+v", value, record.Value, got)
+		}
+	}
+}

@@ -29,6 +29,9 @@ type Visit struct {
 	// Timeout limits the first request, as in FetchPage. FollowUpTimeout limits each request that follows a redirect, and
 	// each wait for a body without a declared length.
 	Timeout, FollowUpTimeout time.Duration
+	// NeedsOnlyStatus makes the visit wait for such a body as briefly as FetchPage does. Only the statuses of its result
+	// are then reliable.
+	NeedsOnlyStatus bool
 }
 
 // VisitResult describes a visit whose first request got a response.
@@ -44,7 +47,11 @@ type VisitResult struct {
 
 // Run makes the visit. It returns the errors of FetchPage for the first request.
 func (v Visit) Run(ctx context.Context) (VisitResult, error) {
-	p, err := loadPage(ctx, newPageRequest(v.Port, v.Entry), v.Timeout, v.FollowUpTimeout)
+	bodyTime := v.FollowUpTimeout
+	if v.NeedsOnlyStatus {
+		bodyTime = maxBodyTime
+	}
+	p, err := loadPage(ctx, newPageRequest(v.Port, v.Entry), v.Timeout, bodyTime)
 	if err != nil {
 		return VisitResult{}, err
 	}
@@ -75,7 +82,7 @@ func (v Visit) Run(ctx context.Context) (VisitResult, error) {
 		for _, c := range jar.Cookies(cookieURL(target)) {
 			request.AddCookie(c)
 		}
-		p, err = loadPage(ctx, request, v.FollowUpTimeout, v.FollowUpTimeout)
+		p, err = loadPage(ctx, request, v.FollowUpTimeout, bodyTime)
 		if err != nil {
 			result.Fault = fmt.Sprintf("%sno response (%v)", redirect, err)
 			return result, nil

@@ -49,9 +49,10 @@ func (s SiteCheck) AskBefore(ctx context.Context, programs []process.Namespec) (
 }
 
 // Conclude checks all programs concurrently. It stores a BadPage record for each page that fails, and removes the
-// record of each page that serves. It returns an error only if ctx ends first.
+// record of each page that serves. newPages lists the programs that the command has given their first front page.
+// Conclude returns an error only if ctx ends first.
 func (s SiteCheck) Conclude(
-	ctx context.Context, programs []process.Namespec, before rollout.PagesBefore,
+	ctx context.Context, programs []process.Namespec, before rollout.PagesBefore, newPages []process.Namespec,
 ) (result SiteResult, err error) {
 	findings := make([]siteFinding, len(programs))
 	var all sync.WaitGroup
@@ -65,8 +66,9 @@ func (s SiteCheck) Conclude(
 	var change cluster.ChangeSettings
 	for i, f := range findings {
 		program := programs[i]
+		f.IsNew = slices.Contains(newPages, program)
 		verdict := f.Judge()
-		if f.Problem != nil && (verdict == rollout.SitePasses || verdict == rollout.SiteWarns) {
+		if f.EndsProblem() {
 			key := settings.BadPageKey(program.Group, program.Process)
 			change.Records = append(change.Records, settings.Record{Key: key, IsRemoved: true})
 		}
@@ -80,7 +82,7 @@ func (s SiteCheck) Conclude(
 			result.Warnings = append(result.Warnings, f.describeExcuse(program))
 		case rollout.SiteFails:
 			result.Failures = append(result.Failures, f.describeFailure(program))
-			problem := settings.PageProblem{Finding: f.String(), MayBeAPI: f.MayBeAPI()}
+			problem := settings.PageProblem{Finding: f.String(), MayBeAPI: f.MayBeAPI(), HasNeverServed: f.HasNeverServed()}
 			change.Records = append(change.Records, problem.Record(program.Group, program.Process))
 		}
 	}
@@ -114,12 +116,12 @@ func (f siteFinding) worst() rollout.PageResponse {
 	return f.Final[max(slices.IndexFunc(f.Final, func(r rollout.PageResponse) bool { return r.Status != 503 }), 0)]
 }
 
-// String describes a page that does not serve.
+// String describes a page that does not serve. It is the Finding of a settings.PageProblem.
 func (f siteFinding) String() string { return fmt.Sprintf("%s gives %s", f.url, f.worst()) }
 
 func (f siteFinding) describeFailure(program process.Namespec) string {
 	text := fmt.Sprintf("%s: %s; %s", program, f, rollout.AdviseOnPage(program, f.worst()))
-	if f.MayBeAPI() {
+	if f.HasNeverServed() {
 		text += "; if the program has no front page, give it an HTTP ready_check"
 	}
 	return text

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/domain"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 )
 
@@ -25,7 +27,24 @@ type siteReply struct {
 }
 
 func frontPageQuery(r cluster.ReplicaView) pageQuery {
-	return pageQuery{Replica: r.Name, Version: r.Info.Replica.Version}
+	return pageQuery{Replica: r.Name, Version: r.Info.Replica.Version, IsOfSiteCheck: true}
+}
+
+// sitePageTimeout limits the request for a page together with its redirects. It exceeds pageTimeout, so that the first
+// request reports its own timeout.
+const sitePageTimeout = pageTimeout + time.Second
+
+// fetchSitePage is like fetchPage, but follows redirects, and returns the status that rollout.SiteStatus chooses.
+func fetchSitePage(ctx context.Context, deps *Deps, spec *process.Spec, entry domain.Entry) rollout.PageResponse {
+	ctx, cancel := context.WithTimeout(ctx, sitePageTimeout)
+	defer cancel()
+	visit := newVisit(deps, spec, entry, min(spec.RequestTimeout, pageTimeout))
+	visit.NeedsOnlyStatus = true
+	result, err := visit.Run(ctx)
+	if err != nil {
+		return rollout.PageResponse{Failure: progress.EscapeControls(err.Error())}
+	}
+	return rollout.PageResponse{Status: rollout.SiteStatus(result.Status, result.FinalStatus)}
 }
 
 // pageWaitOf returns how long a command waits for a good page of a replica before it fails.
@@ -38,7 +57,7 @@ func pageWaitOf(cfg *config.Config, spec *process.Spec) time.Duration {
 
 // askNode returns nil if the node is unreachable, or no longer runs the replica.
 func (s SiteCheck) askNode(ctx context.Context, r cluster.ReplicaView) *siteReply {
-	ctx, cancel := transit.WithTimeout(ctx, 2*pageTimeout+peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, sitePageTimeout+pageTimeout+peerTimeout)
 	defer cancel()
 	reply, err := peercall.Call(ctx, s.deps.Peers, r.Nick, sitePath, s.askLocal, frontPageQuery(r))
 	switch {
@@ -52,6 +71,7 @@ func (s SiteCheck) askNode(ctx context.Context, r cluster.ReplicaView) *siteRepl
 
 // askLocal serves sitePath.
 func (s SiteCheck) askLocal(ctx context.Context, q pageQuery) *siteReply {
+	q.IsOfSiteCheck = true // Nodes up to 0.6 do not set it.
 	page := s.old.askLocal(ctx, q)
 	p, err := s.deps.Supervisor.Process(q.Replica)
 	if page == nil || err != nil {

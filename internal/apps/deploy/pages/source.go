@@ -44,14 +44,7 @@ func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limi
 func visitPage(
 	ctx context.Context, deps *Deps, spec *process.Spec, entry domain.Entry, followUpTimeout time.Duration,
 ) rollout.PageResponse {
-	timeout := min(spec.RequestTimeout, pageTimeout)
-	visit := probe.Visit{Port: spec.Replica.Port, Entry: entry, Timeout: timeout, FollowUpTimeout: followUpTimeout}
-	visit.ProgramEntries = spec.Domains
-	app, _ := deps.Supervisor.Loaded().App(spec.Group)
-	for _, web := range app.WebPrograms {
-		visit.AppEntries = append(visit.AppEntries, web.Domains...)
-	}
-	result, err := visit.Run(ctx)
+	result, err := newVisit(deps, spec, entry, followUpTimeout).Run(ctx)
 	if err != nil {
 		return rollout.PageResponse{Failure: progress.EscapeControls(err.Error())}
 	}
@@ -63,6 +56,17 @@ func visitPage(
 	}
 }
 
+func newVisit(deps *Deps, spec *process.Spec, entry domain.Entry, followUpTimeout time.Duration) probe.Visit {
+	timeout := min(spec.RequestTimeout, pageTimeout)
+	visit := probe.Visit{Port: spec.Replica.Port, Entry: entry, Timeout: timeout, FollowUpTimeout: followUpTimeout}
+	visit.ProgramEntries = spec.Domains
+	app, _ := deps.Supervisor.Loaded().App(spec.Group)
+	for _, web := range app.WebPrograms {
+		visit.AppEntries = append(visit.AppEntries, web.Domains...)
+	}
+	return visit
+}
+
 // pageQuery asks a node to request a page from one of its replicas.
 type pageQuery struct {
 	Replica process.Namespec `json:"replica"`
@@ -72,6 +76,8 @@ type pageQuery struct {
 	Entry domain.Entry `json:"entry,omitzero"`
 	// IsVisit makes the node load the whole page and set rollout.PageResponse.IsComplete. Older nodes ignore this field.
 	IsVisit bool `json:"visit,omitempty"`
+	// IsOfSiteCheck makes the node respond with the result of fetchSitePage. Nodes up to 0.6 ignore this field.
+	IsOfSiteCheck bool `json:"site_check,omitempty"`
 }
 
 // An OldPage holds the responses of the version that a roll-out replaces.
@@ -210,10 +216,13 @@ func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageRespo
 		return nil
 	}
 	var response rollout.PageResponse
-	if q.IsVisit {
+	switch {
+	case q.IsOfSiteCheck:
+		response = fetchSitePage(ctx, o.deps, p.Spec, q.Entry)
+	case q.IsVisit:
 		response = visitPage(ctx, o.deps, p.Spec, q.Entry, oldPageFollowUpTimeout)
 		response.Fault = "" // The status can still count against the new version.
-	} else {
+	default:
 		response = fetchPage(ctx, p.Spec, q.Entry, pageTimeout)
 	}
 	if ctx.Err() != nil || !isStillRunning(o.deps, &p.Info) {

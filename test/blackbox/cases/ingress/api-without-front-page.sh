@@ -10,6 +10,7 @@ version bare sick ready_timeout=6
 gates
 form
 ends_with 1 'give it an HTTP ready_check' ship 1 bare
+ends_with 1 'give it an HTTP ready_check' ship 1 bare
 ends_with 0 'warning: .*unless the program has no front page' ship 1 api
 ends_with 0 'warning: .*unless the program has no front page' ship 1 api
 must 0 sv 1 apps shop

@@ -20,9 +20,10 @@ variant api "if page == '': return self.answer(400)"
 variant refusing "return self.answer(400)"
 gates
 form
-launch first
-says 'gives status 302'
-must 0 ship 1 still
+must 1 ship 1 first
+says 'gives status 500; see supervisorctl logs'
+must 1 ship 1 still
+says 'gives status 500; see supervisorctl logs'
 must 0 ship 1 login
 must 1 ship 1 broken
 says 'status 302 and a redirect to /status/500, which gives status 500'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A deploy in maintenance mode only warns. But if the after command ends that mode and the new version gives 500, the
-# deploy fails. All nodes report the problem, even after a forced deploy and the loss of the Master. Until the page
-# serves, maintenance mode does not turn a failure into a warning.
+# deploy fails. All nodes report the problem, even after a rollback in maintenance mode, a forced deploy and the loss of
+# the Master.
 # needs: root curl ip ss unshare
 # weight: 6
 . "$(dirname "$0")/../lib.bash"
@@ -23,7 +23,7 @@ ends_with 1 degraded sv 2 apps shop
 await "no alert names the page" grep -qs "$problem" "$d/flags/alerts"
 
 touch "$d/flags/down"
-ends_with 1 'the site does not serve.*status 503' sv 1 rollback shop
+ends_with 0 'warning: .*status 503 before the command' sv 1 rollback shop
 must 0 ship 1 good --soak 0
 power_cut 1
 await "the problem has ended with its node" doctor_names 2 "$problem"
