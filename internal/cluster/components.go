@@ -45,6 +45,7 @@ type freezerCore interface {
 type schedulerCore interface {
 	currentStep
 	applications() []*application
+	find(ns process.Namespec) *proc
 	setLocalDrain(LocalKeepUnmovable)
 	handleLocalProcess(info ProcessInfo)
 	removeProcess(n *node, ns process.Namespec)

@@ -44,6 +44,9 @@ type ReplicaChange struct {
 	Takeovers []Takeover `json:"takeovers,omitempty"`
 	// Incompatible is empty unless the program is added or removed.
 	Incompatible []IncompatibleProgram `json:"rivals,omitempty"`
+	// IncompatibleProcesses lists the processes with the policy QUORUM that an added exclusive program succeeds, or that
+	// succeed a removed one.
+	IncompatibleProcesses []process.Namespec `json:"incompatible_processes,omitempty"`
 	// Spare is nil if the program changes without a spare. NoSpare is then a clause that says why, if it needs one.
 	Spare   *Spare `json:"spare,omitempty"`
 	NoSpare string `json:"no_spare,omitempty"`
@@ -67,7 +70,7 @@ func (c *ReplicaChange) Activates() bool {
 // also true for the spare, which has the new version.
 func (c *ReplicaChange) StopsLast(node string, index int) bool {
 	if slices.Contains(c.Excluded, node) {
-		return !c.FreesPorts
+		return !c.FreesPorts && len(c.IncompatibleProcesses) == 0
 	}
 	return c.keepsKind() && isNumbered(*c.After) && index >= c.After.Count
 }
@@ -79,7 +82,7 @@ func (c *ReplicaChange) Adds(index int) bool {
 
 // PlanBefore returns the plan that keeps or restores the replicas of the old version.
 func (c *ReplicaChange) PlanBefore() ReplicaPlan {
-	plan := ReplicaPlan{Program: c.Program, Pinned: c.Holders}
+	plan := ReplicaPlan{Program: c.Program, Pinned: c.Holders, IsWithdrawn: c.isAdded()}
 	if c.Before != nil {
 		plan.Options = *c.Before
 	}

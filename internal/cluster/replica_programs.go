@@ -41,6 +41,8 @@ type replicaScheduler struct {
 	// wakeAt is no later than the earliest program.wakeAt, or zero.
 	wakeAt time.Time
 	plans  map[process.Namespec]ReplicaPlan
+	// incompatible names the programs whose plans make them wait for others, or yield to them.
+	incompatible []process.Namespec
 	// copies counts the processes of replicas on all nodes.
 	copies int
 	// unstarted is the sum of program.unstarted over all programs.
@@ -80,6 +82,8 @@ type program struct {
 	// offers holds the definition that each node has published. It keeps the offers of lost nodes, so that a program
 	// whose nodes are all lost is still reported as degraded.
 	offers map[*node]*process.ReplicatedProgram
+	// isWithdrawn is true from the rollback of the roll-out that has added the program, until a node offers it anew.
+	isWithdrawn bool
 	// replacedCount is the last value of the replicas option that a node was seen to replace, or nil.
 	replacedCount *int
 	// procs lists the processes of the program's replicas, sorted by name.
@@ -250,6 +254,7 @@ func (s *replicaScheduler) storeOffer(n *node, offer process.ReplicatedProgram) 
 		p.replacedCount = &old.Count
 	}
 	p.offers[n] = &offer
+	p.isWithdrawn = s.plans[p.name].IsWithdrawn
 	s.touch(p)
 }
 
@@ -260,10 +265,14 @@ func (s *replicaScheduler) withdrawOffer(n *node, name process.Namespec) {
 		return
 	}
 	delete(p.offers, n)
-	if !slices.ContainsFunc(s.nodes, func(m *node) bool { return p.offers[m] != nil && s.mayHoldReplicas(m) }) {
+	s.forgetIfOnlyLostNodesOffer(p)
+	s.touch(p)
+}
+
+func (s *replicaScheduler) forgetIfOnlyLostNodesOffer(p *program) {
+	if !slices.ContainsFunc(s.nodes, func(n *node) bool { return p.offers[n] != nil && s.mayHoldReplicas(n) }) {
 		clear(p.offers)
 	}
-	s.touch(p)
 }
 
 // forgetNode removes all references to a node that is permanently gone.
@@ -280,8 +289,15 @@ func (s *replicaScheduler) forgetNode(n *node) {
 func (s *replicaScheduler) setPlans(plans []ReplicaPlan) {
 	before := s.plans
 	s.plans = make(map[process.Namespec]ReplicaPlan, len(plans))
+	s.incompatible = nil
 	for _, plan := range plans {
 		s.plans[plan.Program] = plan
+		if plan.hasIncompatible() {
+			s.incompatible = append(s.incompatible, plan.Program)
+		}
+		if p := s.find(plan.Program); p != nil {
+			p.isWithdrawn = plan.IsWithdrawn
+		}
 	}
 	for _, p := range s.programs {
 		if !reflect.DeepEqual(before[p.name], s.plans[p.name]) {
@@ -309,9 +325,9 @@ func (s *replicaScheduler) trackReplica(p *proc, n *node, old, info *ProcessInfo
 		}
 		s.touch(owner)
 	}
+	s.touchIncompatible()
 	if latest := cmp.Or(info, old); latest != nil && latest.IsReplica {
 		s.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
-		s.touchIncompatible(p.ns.Group)
 		if !s.data[p.ns.Group].placement.Admits(n.id.Nick) {
 			s.touchApplications([]string{p.ns.Group}) // The other programs may be waiting for this process to stop.
 		}
@@ -436,6 +452,9 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	p.lockWaits.forgetReleased(p.name.Group)
 	s.countUnstarted(p, nil)
 	s.trackLocalChildren(p, false)
+	if p.isWithdrawn { // A lost node cannot withdraw its offer.
+		s.forgetIfOnlyLostNodesOffer(p)
+	}
 	p.layout = s.buildLayout(p)
 	s.dropLostCopies(p)
 	if p.layout == nil {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -37,5 +38,46 @@ func TestLargeClusterReviewsOffersTogether(t *testing.T) {
 		if l.c.IsBatching() {
 			t.Errorf("threshold %d: a withdrawal waits for the end of a batch", threshold)
 		}
+	}
+}
+
+func TestWithdrawnProgramOfLostNodeIsForgotten(t *testing.T) {
+	for _, isWithdrawn := range []bool{false, true} {
+		l := operation(t, "", nil)
+		offer := process.ReplicatedProgram{Group: "billing", Program: "billing"}
+		offer.Count = 1
+		l.delta("n2", Delta{Replicas: &ReplicaReport{Programs: []process.ReplicatedProgram{offer}}})
+		if isWithdrawn {
+			change := ReplicaChange{Program: offer.Name(), After: &offer.ReplicaOptions}
+			l.c.replicas.setPlans([]ReplicaPlan{change.PlanRollback()})
+			l.c.replicas.setPlans([]ReplicaPlan{change.PlanBefore()})
+			l.c.replicas.setPlans(nil)
+		}
+		l.loseN2()
+		if isKnown := l.c.View().Program(offer.Name()) != nil; isKnown == isWithdrawn {
+			t.Errorf("withdrawn: %t, but still known: %t", isWithdrawn, isKnown)
+		}
+	}
+}
+
+func TestSuccessorWaitsForLeaseOfLostNode(t *testing.T) {
+	const lease = 2 * time.Second
+	l := operation(t, "", func(c *Config) { c.LeaseDuration = lease })
+	successor := &layout{
+		program: &program{},
+		options: process.ReplicaOptions{IsExclusive: true},
+		plan:    &ReplicaPlan{WaitsFor: []IncompatibleProgram{{Program: process.ParseNamespec("old:old")}}},
+	}
+	l.tickAfter(0, "n2", "n3")
+	if l.c.replicas.awaitsLostLease(successor) {
+		t.Error("the successor waits although no node is lost")
+	}
+	l.loseN2()
+	if !l.c.replicas.awaitsLostLease(successor) {
+		t.Error("the successor does not wait for the lease")
+	}
+	l.wait(tickPeriod + lease)
+	if l.c.replicas.awaitsLostLease(successor) {
+		t.Error("the successor waits after the end of the lease")
 	}
 }

@@ -41,6 +41,8 @@ type NodeProposal struct {
 	Untouched []process.Namespec `json:"untouched,omitempty"`
 	// MovesFiles is true if the node has to stop the whole app, in order to move its files to the shared folder.
 	MovesFiles bool `json:"moves_files,omitempty"`
+	// Quorum is empty in the proposals of older daemons.
+	Quorum QuorumChanges `json:"quorum,omitzero"`
 }
 
 // Programs returns the sorted names of all programs that the proposal affects.
@@ -64,6 +66,7 @@ func (v *View) PlanReplicas(proposal ReplicaProposal) ([]ReplicaChange, error) {
 	relatePrograms(drafts)
 	var errs []error
 	for _, d := range drafts {
+		p.relateToQuorum(d)
 		if d.After != nil && !d.After.IsJob {
 			errs = append(errs, cmp.Or(p.placeReplicas(d), p.checkTakeovers(d)))
 		}
@@ -319,7 +322,7 @@ func (p *changePlanner) chooseNode(d *changeDraft) *InstanceView {
 	case len(d.active) == 0 && p.isDependency(d):
 		return nodes[0]
 	}
-	return slices.MinFunc(nodes, func(a, b *InstanceView) int {
+	return slices.MinFunc(p.preferAfterQuorum(d, nodes), func(a, b *InstanceView) int {
 		return cmp.Or(d.active[a.Nick]-d.active[b.Nick], d.stopped[a.Nick]-d.stopped[b.Nick],
 			cmp.Compare(p.proposal.LeftBytes[b.Nick], p.proposal.LeftBytes[a.Nick]),
 			trueFirst(slices.Contains(d.formerNodes, a.Nick), slices.Contains(d.formerNodes, b.Nick)),

@@ -68,6 +68,11 @@ type ReplicaPlan struct {
 	// WaitsFor lists the programs that must stop before a replica starts, and YieldsTo those for which a replica stops.
 	WaitsFor []IncompatibleProgram `json:"waits_for,omitempty"`
 	YieldsTo []IncompatibleProgram `json:"yields_to,omitempty"`
+	// WaitsForProcesses and YieldsToProcesses are the same for processes without replicas.
+	WaitsForProcesses []process.Namespec `json:"waits_for_processes,omitempty"`
+	YieldsToProcesses []process.Namespec `json:"yields_to_processes,omitempty"`
+	// IsWithdrawn is true if the plan keeps or restores a version that lacks the program.
+	IsWithdrawn bool `json:"withdrawn,omitempty"`
 	// KeepsSurplus is true while the nodes themselves remove the copies of the program's other form.
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
 	// EnforcesLimit is true if replicas leave a node that has more than max_per_node, or has missed Version.

@@ -209,6 +209,7 @@ func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found 
 		found.Sequence = listSequenceChanges(c.node.Rules.Set(), next, cfg, found.Steps)
 		found.Processes = listPlannedProcesses(next, cfg, s.groupsOf(set.Name, deps.configuration(), cfg), found.Steps)
 		found.Predecessors = deps.listPredecessors(found.Steps)
+		found.Replicas.Quorum = c.listQuorumChanges(s, next, cfg, found.Steps)
 		found.Autostarted = findAutostarted(set, cfg, next)
 		found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), next)
 	}

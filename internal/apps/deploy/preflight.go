@@ -237,6 +237,7 @@ func (d *driver) preflightCluster(
 	d.draftReplicas(t, c.master, hasMaster && !master.KnowsReplicas)
 	t.checkAwaitedExits(d.deps.Scheduler.View(), o)
 	t.planPace(d.deps.Scheduler.View(), c, o)
+	d.orderAroundExclusive(t, o.First)
 	d.draftSpares(t)
 	t.planPrelude(d.view())
 	last := rolloutFor(c.rollouts, q.Subject)

@@ -174,7 +174,14 @@ func findNodeless(
 // draftSpares plans the replicas again once the order of the nodes is final, because a spare belongs on the first node
 // that stops a replica.
 func (d *driver) draftSpares(t *draftOrder) {
-	if !slices.ContainsFunc(t.Replicas, func(c cluster.ReplicaChange) bool { return c.After != nil && c.After.HasDomain }) {
+	if slices.ContainsFunc(t.Replicas, func(c cluster.ReplicaChange) bool { return c.After != nil && c.After.HasDomain }) {
+		d.redraftReplicas(t)
+	}
+}
+
+// redraftReplicas plans the replicas again for the present order of the nodes.
+func (d *driver) redraftReplicas(t *draftOrder) {
+	if len(t.Replicas) == 0 {
 		return
 	}
 	slices.SortFunc(t.proposal.Nodes[:len(t.Nodes)], func(a, b cluster.NodeProposal) int {

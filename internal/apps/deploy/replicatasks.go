@@ -249,7 +249,8 @@ func (d *driver) awaitReplicas(
 // awaitLocalStarts waits until the Master has started the replicas of this node.
 func (d *driver) awaitLocalStarts(ctx context.Context, r *rollout.Rollout) error {
 	timeout := assignTimeout
-	if slices.ContainsFunc(r.Replicas, func(c cluster.ReplicaChange) bool { return len(c.Incompatible) > 0 }) {
+	hasIncompatible := func(c cluster.ReplicaChange) bool { return len(c.Incompatible)+len(c.IncompatibleProcesses) > 0 }
+	if slices.ContainsFunc(r.Replicas, hasIncompatible) {
 		timeout = startTimeout // An incompatible program may be slow to stop.
 	}
 	return d.awaitReplicas(ctx, r, timeout, findUnstarted).err()

@@ -32,6 +32,7 @@ func ClusterOptions(
 		Starting:      s.Starting,
 		Conciliation:  s.Conciliation,
 		LockLimit:     UpdateLockTimeout,
+		LeaseDuration: s.LeaseDuration(),
 		Discovery:     s.MulticastGroup != "" || len(s.Join) > 0 || s.Identity,
 		Strict:        s.StrictConsistency,
 		WaitExitLimit: s.WaitExitLimit,
