@@ -61,7 +61,7 @@ interface AppProgram { name: string; desired: number; running: number; replicas:
 interface Suspect { kind: string; time: number; summary: string; }
 interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; cause: string; failures: number; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }
 interface App { name: string; version: number; commit: Commit; deployed: number; health: string; state: string; programs: AppProgram[]; data: string; data_with_absence: string; spread_note: string; sticky_note: string; problems: Problem[]; unknown: string[]; }
-interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; description: string; stopped_unhealthy: boolean; }
+interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; description: string; stopped_unhealthy: boolean; stopped_by_user: boolean; stopped_by_all: boolean; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; manual_task: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
 interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; commit: Commit; }
 interface ReleaseDifference { name: string; node: string; text: string; }
