@@ -54,7 +54,7 @@ type Config struct {
 	WaitExitLimit time.Duration
 	// LockLimit is how long an automatic stop waits for an application's update lock. Zero means no timeout.
 	LockLimit time.Duration
-	// LeaseDuration is how long an exclusive process may outlast the contact with its node.
+	// LeaseDuration is how long an exclusive process may keep running after its node has lost contact with the cluster.
 	LeaseDuration time.Duration
 	// BatchThreshold is the number of processes or node pairs in the cluster above which routine events are batched.
 	// Zero selects the default of 400.

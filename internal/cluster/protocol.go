@@ -30,7 +30,7 @@ const (
 	WaivedDataProtocol = 5
 	// AssignmentsProtocol shares the assignments of @ and #.
 	AssignmentsProtocol = 5
-	// EarlyDependenciesProtocol starts the new programs of a set early that others name in depends_on.
+	// EarlyDependenciesProtocol starts a set's new dependencies before the programs that name them in depends_on.
 	EarlyDependenciesProtocol = 6
 
 	// CurrentProtocol is the protocol number of this release.

@@ -44,8 +44,8 @@ type ReplicaChange struct {
 	Takeovers []Takeover `json:"takeovers,omitempty"`
 	// Incompatible is empty unless the program is added or removed.
 	Incompatible []IncompatibleProgram `json:"rivals,omitempty"`
-	// IncompatibleProcesses lists the processes with the policy QUORUM that an added exclusive program succeeds, or that
-	// succeed a removed one.
+	// IncompatibleProcesses lists the processes with the policy QUORUM that must not overlap with this exclusive
+	// program. They are the removed processes if the program is added, and the added processes if it is removed.
 	IncompatibleProcesses []process.Namespec `json:"incompatible_processes,omitempty"`
 	// Spare is nil if the program changes without a spare. NoSpare is then a clause that says why, if it needs one.
 	Spare   *Spare `json:"spare,omitempty"`

@@ -34,8 +34,8 @@ func (s *replicaScheduler) stoppedOn(r *replica) string {
 	return mark.Value
 }
 
-// stopOfAllRecords returns the records that accompany the marks of a host stop. nodes has their values by the key of
-// the stop.
+// stopOfAllRecords returns a StopOfAll record for each stop in stops. nodes maps the key of a stop to the nodes whose
+// "stop all" has caused it. A stop that is missing from nodes gets an empty list.
 func stopOfAllRecords(stops []settings.Record, nodes map[settings.Key]process.NameList) []settings.Record {
 	return mapSlice(stops, func(stop settings.Record) settings.Record {
 		return settings.Record{Key: stopOfAllKey(stop.Key), Value: string(nodes[stop.Key])}
@@ -46,8 +46,8 @@ func stopOfAllKey(run settings.Key) settings.Key {
 	return settings.Key{Application: run.Application, Kind: settings.StopOfAll, Name: run.Name}
 }
 
-// stoppedByAllOn returns the nicks of the nodes whose "stop all" keeps a replica stopped. A release up to 0.6 does not
-// record the kind of a host stop, so each of its host stops counts.
+// stoppedByAllOn returns the nicks of the nodes whose "stop all" keeps a replica stopped. Releases up to 0.6 write no
+// StopOfAll records, so each of their host stops counts as a "stop all".
 func (s *replicaScheduler) stoppedByAllOn(l *layout, r *replica) process.NameList {
 	nick := s.stoppedOn(r)
 	if nick == "" || l.isManualTask {
@@ -60,7 +60,8 @@ func (s *replicaScheduler) stoppedByAllOn(l *layout, r *replica) process.NameLis
 	return process.NameList(mark.Value)
 }
 
-// addStopOfAll returns the value of stoppedByAllOn after a "stop all" on the local node. A stop by name stays one.
+// addStopOfAll returns the value of stoppedByAllOn after a "stop all" on the local node. If a user has already stopped
+// the replica by name, the list stays empty.
 func (s *replicaScheduler) addStopOfAll(r ReplicaView) process.NameList {
 	if r.IsStopped && r.stoppedByAllOn == "" {
 		return ""

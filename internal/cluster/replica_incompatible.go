@@ -50,17 +50,23 @@ func (s *replicaScheduler) awaitsIncompatible(l *layout, r *replica) bool {
 		_, hasOrder := p.orders[copyID{node: n, name: info.Name}]
 		return hasOrder || info.isActive() || !info.isDown()
 	}
-	// A process without replicas stops only in the turn of its node. That turn may come after the turn that waits for a
-	// service, so only a job can wait for the processes of other nodes.
+	// A process without replicas stops only when the roll-out updates its node. The update of this replica's node waits
+	// for a service to start, so the service would deadlock if it waited for a later node. Only a job can therefore
+	// wait for the processes of other nodes.
 	isInTheWay := func(n *node, info *ProcessInfo) bool {
 		return (l.options.IsJob || n == r.holder().node) && (info.isActive() || !info.isDown())
 	}
-	return l.plan != nil && (s.hasIncompatibleCopy(l.plan.WaitsFor, r.holder().node, r.index, mayRun) ||
-		s.hasIncompatibleProcess(l.plan.WaitsForProcesses, isInTheWay) || s.awaitsLostLease(l))
+	if l.plan == nil {
+		return false
+	}
+	return s.hasIncompatibleCopy(l.plan.WaitsFor, r.holder().node, r.index, mayRun) ||
+		s.hasIncompatibleProcess(l.plan.WaitsForProcesses, isInTheWay) ||
+		s.awaitsLostLease(l)
 }
 
-// awaitsLostLease reports whether a lost node may still run the predecessor of an exclusive program, under a lease that
-// has not ended. The node may have renewed that lease until its next tick was due.
+// awaitsLostLease reports whether a lost node may still run the predecessor of an exclusive program, because its lease
+// has not expired. The node may have renewed the lease until its next tick was due. If the result is true, the program
+// is reviewed again when the lease expires.
 func (s *replicaScheduler) awaitsLostLease(l *layout) bool {
 	if !l.options.IsExclusive || len(l.plan.WaitsFor)+len(l.plan.WaitsForProcesses) == 0 {
 		return false
@@ -86,7 +92,8 @@ func (s *replicaScheduler) mustYield(l *layout, n *node, index int) bool {
 		s.hasIncompatibleProcess(l.plan.YieldsToProcesses, isActive))
 }
 
-// hasIncompatibleProcess reports whether any of the processes satisfies matches on a node where it is no replica.
+// hasIncompatibleProcess reports whether matches returns true for any copy of the named processes. It ignores replicas,
+// which may have the same names.
 func (s *replicaScheduler) hasIncompatibleProcess(
 	names []process.Namespec, matches func(*node, *ProcessInfo) bool,
 ) bool {

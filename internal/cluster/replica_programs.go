@@ -82,7 +82,8 @@ type program struct {
 	// offers holds the definition that each node has published. It keeps the offers of lost nodes, so that a program
 	// whose nodes are all lost is still reported as degraded.
 	offers map[*node]*process.ReplicatedProgram
-	// isWithdrawn is true from the rollback of the roll-out that has added the program, until a node offers it anew.
+	// isWithdrawn is true if the roll-out that added the program has been rolled back. It is reset when a node
+	// publishes a definition of the program again.
 	isWithdrawn bool
 	// replacedCount is the last value of the replicas option that a node was seen to replace, or nil.
 	replacedCount *int
@@ -269,6 +270,7 @@ func (s *replicaScheduler) withdrawOffer(n *node, name process.Namespec) {
 	s.touch(p)
 }
 
+// forgetIfOnlyLostNodesOffer drops all definitions of a program if only lost nodes still have one.
 func (s *replicaScheduler) forgetIfOnlyLostNodesOffer(p *program) {
 	if !slices.ContainsFunc(s.nodes, func(n *node) bool { return p.offers[n] != nil && s.mayHoldReplicas(n) }) {
 		clear(p.offers)

@@ -41,7 +41,7 @@ type NodeProposal struct {
 	Untouched []process.Namespec `json:"untouched,omitempty"`
 	// MovesFiles is true if the node has to stop the whole app, in order to move its files to the shared folder.
 	MovesFiles bool `json:"moves_files,omitempty"`
-	// Quorum is empty in the proposals of older daemons.
+	// Quorum lists the changes to processes with the policy QUORUM. It is empty in the proposals of releases up to 0.6.
 	Quorum QuorumChanges `json:"quorum,omitzero"`
 }
 

@@ -32,8 +32,9 @@ func (c *ReplicaChange) isAdded() bool   { return c.Before == nil && c.After != 
 func (c *ReplicaChange) isRemoved() bool { return c.Before != nil && c.After == nil }
 
 // succeedsExclusive reports whether the added program d and the removed program old are both exclusive, and so must not
-// overlap. A job and a service are not paired if each has a counterpart of its own kind. Otherwise the old job would
-// have to yield to the new service, and the new job would run before its version has proved healthy.
+// overlap. A job and a service are not paired if the roll-out replaces both a job with a job and a service with a
+// service. Such a pair would stop the old job for the new service, and the new job would then run before its version
+// has proved healthy.
 func (d *changeDraft) succeedsExclusive(old *changeDraft, drafts []*changeDraft) bool {
 	if !d.After.IsExclusive || !old.Before.IsExclusive {
 		return false
@@ -114,8 +115,8 @@ func (p *changePlanner) relateToQuorum(d *changeDraft) {
 	}
 }
 
-// preferAfterQuorum returns those of the nodes whose turn comes when the QUORUM processes that d succeeds have stopped.
-// It returns all nodes if there is no such node.
+// preferAfterQuorum narrows the candidates for a replica of d to the nodes that the roll-out updates once all QUORUM
+// processes that d replaces have stopped. It returns all candidates if there is no such node.
 func (p *changePlanner) preferAfterQuorum(d *changeDraft, nodes []*InstanceView) []*InstanceView {
 	if len(d.IncompatibleProcesses) == 0 {
 		return nodes

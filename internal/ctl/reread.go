@@ -161,8 +161,8 @@ func add(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// warnOfStoppedMembers names the processes of an added group that the cluster would start, had a user not stopped them.
-// It ignores errors, because the group has been added.
+// warnOfStoppedMembers warns if processes of an added group do not start, because a user stopped them earlier. It
+// ignores errors, because the group has already been added.
 func (c *control) warnOfStoppedMembers(ctx context.Context, group string) {
 	names := c.fetchLocations(ctx).Names(func(l operation.Location) bool {
 		return l.Group == group && l.IsStoppedByUser && l.StartSequence > 0 && len(l.Running) == 0

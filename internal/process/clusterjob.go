@@ -15,7 +15,8 @@ type ClusterJob struct {
 	LastDue int64
 	// Stopped is true if a user has stopped the job, on any node.
 	Stopped bool
-	// IsStoppedByAll is true if "stop all" on this node has stopped the job, and no user has named the job since.
+	// IsStoppedByAll is true if "stop all" on this node has stopped the job, and no user has since started it or
+	// stopped it by name.
 	IsStoppedByAll bool
 	// Request identifies the user's last stop or start. It is 0 if there was none.
 	Request int64

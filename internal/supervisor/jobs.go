@@ -13,7 +13,8 @@ import (
 // Jobs is the state of scheduled processes that persists across daemon restarts, keyed by namespec.
 type Jobs struct {
 	Jobs map[string]Job `json:"jobs"`
-	// StopsOfAll also covers the replicas of services. Releases up to 0.6 drop it.
+	// StopsOfAll records the jobs and replicas that "stop all" has stopped, including the replicas of services.
+	// Releases up to 0.6 drop it.
 	StopsOfAll map[string]StopOfAll `json:"stops_of_all,omitempty"`
 }
 

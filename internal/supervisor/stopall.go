@@ -10,12 +10,14 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// Users stop all processes before a reboot, after which plain programs return. Jobs and replicas stay stopped, so the
-// daemon remembers which of them "stop all" has covered, and whether it has started again since. Such a record applies
-// until a user starts the process or stops it by name. Any node can do that for a replica or a QUORUM job, so the
-// cluster decides whether their records still apply.
+// Users often run "stop all" before a reboot. Ordinary programs start again with the daemon, but jobs and replicas stay
+// stopped, which is easy to overlook. The daemon therefore stores a record for each job and replica that "stop all" has
+// stopped, so that doctor can warn after the reboot.
+//
+// A record applies until a user starts the process or stops it by name. For a replica or a QUORUM job, the user can do
+// that on any node, so the cluster's state decides whether the record still applies.
 
-// StopOfAll is the stored record of a job or replica that a stop of all processes has covered.
+// StopOfAll is the stored record of a job or replica that "stop all" has stopped.
 type StopOfAll struct {
 	// HasOutlivedDaemon is true if the daemon has started since the stop. An upgrade in place does not count.
 	HasOutlivedDaemon bool `json:"outlived_daemon,omitempty"`
@@ -26,13 +28,13 @@ type stopOfAllKey struct{}
 // IsStopOfAll reports whether a request to the ReplicaScheduler or to Deps.Leases comes from StopAll.
 func IsStopOfAll(ctx context.Context) bool { return ctx.Value(stopOfAllKey{}) != nil }
 
-// StoppedByAll returns the sorted names of the jobs and replicas that a stop of all processes of this node keeps stopped.
+// StoppedByAll returns the sorted names of the jobs and replicas that "stop all" on this node keeps stopped.
 func (s *Supervisor) StoppedByAll() []process.Namespec {
 	return s.listStopsOfAll(func(StopOfAll) bool { return true })
 }
 
-// ForgottenStops returns those of StoppedByAll whose stop precedes the start of the daemon. It returns none with
-// restore_state, because users then expect every stop to last.
+// ForgottenStops is like StoppedByAll, but returns only the processes that were stopped before this daemon started. It
+// returns none with restore_state, because users then expect every stop to survive a reboot.
 func (s *Supervisor) ForgottenStops() []process.Namespec {
 	return s.listStopsOfAll(func(stop StopOfAll) bool { return stop.HasOutlivedDaemon && s.desired == nil })
 }
@@ -81,8 +83,9 @@ func (s *Supervisor) beginStopOfAll(ctx context.Context, list []*proc) context.C
 	for _, m := range list {
 		name := m.namespec().String()
 		isCovered := (isJob(m.spec) || m.isReplica()) && caller.From(ctx).MayAccess(name)
-		isAlreadyStopped := slices.Contains(earlier, m.namespec()) || s.hasOwnSchedule(m) && s.jobs.get(name).Stopped
-		if isCovered && !isAlreadyStopped {
+		hasRecord := slices.Contains(earlier, m.namespec())
+		isAlreadyPaused := s.hasOwnSchedule(m) && s.jobs.get(name).Stopped
+		if isCovered && !hasRecord && !isAlreadyPaused {
 			fresh = append(fresh, name)
 		}
 	}
@@ -94,7 +97,8 @@ func (s *Supervisor) beginStopOfAll(ctx context.Context, list []*proc) context.C
 	return context.WithValue(ctx, stopOfAllKey{}, true)
 }
 
-// endStopsOfAll deletes the records of the jobs in list if a user's request has named them or their group.
+// endStopsOfAll deletes the records of the jobs in list if a user has started or stopped them with any request other
+// than "stop all". It skips the jobs whose state the cluster stores.
 func (s *Supervisor) endStopsOfAll(ctx context.Context, list ...*proc) {
 	if IsStopOfAll(ctx) || child.IsForCluster(ctx) {
 		return
@@ -107,7 +111,7 @@ func (s *Supervisor) endStopsOfAll(ctx context.Context, list ...*proc) {
 	})
 }
 
-// recordDaemonStart notes that all stored stops have outlived their daemon.
+// recordDaemonStart marks all records as older than this daemon.
 func (j *jobs) recordDaemonStart() {
 	j.changeStopsOfAll(func(stops map[string]StopOfAll) {
 		for name := range stops {

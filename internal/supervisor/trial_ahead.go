@@ -10,9 +10,9 @@ import (
 // BeforeUpdate makes Readers.Update call f before it touches any process. f may call the other methods of the trial.
 func (t *Trial) BeforeUpdate(f func()) { t.beforeUpdate = f }
 
-// UpdateAhead is like Update, but adds or replaces only the wanted processes, and never a replica. A new group comes with
-// all its processes, but without its replicas unless a wanted process depends on them. The other new groups that a
-// wanted process depends on are added as a whole.
+// UpdateAhead is like Update, but adds or replaces only the wanted processes, and never a replica of an active group.
+// If a wanted process is in a new group, that group is added with all its ordinary processes. Its replicas are added
+// only if a wanted process depends on them. Any other new group that a wanted process depends on is added as a whole.
 func (t *Trial) UpdateAhead(wanted func(process.Namespec) bool) {
 	loaded, active := t.s.Loaded(), t.s.current.Load()
 	var ahead []*process.Spec
@@ -59,7 +59,8 @@ func (t *Trial) RemoveAhead(wanted func(process.Namespec) bool) {
 	t.updatePartly(partial, func(name string) bool { return changes[name] })
 }
 
-// updatePartly updates the wanted groups to a configuration that lies between the active and the loaded one.
+// updatePartly updates the wanted groups to partial, a configuration that has only some of the changes of the loaded
+// one.
 func (t *Trial) updatePartly(partial *config.Config, wanted func(group string) bool) {
 	spares := t.spares
 	t.spares = nil // The spares belong to the update of the replicas.

@@ -102,7 +102,7 @@ func (o *operation) perform(ctx context.Context, a action, names []string) error
 				count++
 			}
 			err = o.actWithReplicas(ctx, a, names[:count])
-		case name == "all", IsSelection(name) && (a.groupMethod != "" || len(o.locations.selectedBy(name)) > 0):
+		case name == "all", o.actsOnWholeGroup(a, name):
 			err = o.actOnSelection(ctx, a, name)
 		default:
 			err = o.actOnOne(ctx, a, name)
@@ -113,6 +113,12 @@ func (o *operation) perform(ctx context.Context, a action, names []string) error
 		names = names[count:]
 	}
 	return o.observerErr
+}
+
+// actsOnWholeGroup reports whether word has the form "group:*", and the action can be applied to that group. An action
+// for which Supervisor has no group method, such as clear, can be applied only to a group with managed processes.
+func (o *operation) actsOnWholeGroup(a action, word string) bool {
+	return IsSelection(word) && (a.groupMethod != "" || len(o.locations.selectedBy(word)) > 0)
 }
 
 // actOnSelection performs an action on the processes that "all" or "group:*" selects.

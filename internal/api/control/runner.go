@@ -30,7 +30,7 @@ type Runner struct {
 	ExtraArgs string
 	// HasLocalNames applies [Programs.WithoutLocalNames] to the names of a request.
 	HasLocalNames bool
-	// ListsLastingStops makes a stop of all processes name those that stay stopped after a reboot.
+	// ListsLastingStops makes "stop all" list the jobs and replicas that will stay stopped after a reboot.
 	ListsLastingStops bool
 }
 

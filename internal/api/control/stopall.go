@@ -8,9 +8,10 @@ import (
 	"sync"
 )
 
-// "stop all" reaches more than a node lists. It pauses a job with one replica that is listed on another node, and after
-// a reboot the node may not have its stopped replicas back. Supervisor's method for starting all processes covers them
-// itself. This file does so for a start that goes process by process.
+// "stop all" can stop replicas that are missing from the node's process list, which this file calls unlisted. It pauses
+// a job with one replica even if another node holds that replica, and a node may not get its stopped replicas back
+// after a reboot. supervisor.startAllProcesses starts the unlisted replicas itself. This file starts them when "start
+// all" or "restart all" makes a separate call for each process.
 
 // startAllByRoutes starts the processes of the routes, and the unlisted replicas that "stop all" has stopped.
 func (o *operation) startAllByRoutes(ctx context.Context, a action, routes []route) error {
@@ -44,15 +45,16 @@ func (o *operation) startUnlisted(ctx context.Context, routes []route) ([]replic
 	return o.actOnReplicas(ctx, startAction, o.node, []string{"all"}, unlisted)
 }
 
-// resumeUnlistedJobs ends a rolling restart of all processes. Such a restart resumes schedules, but starts no service.
+// resumeUnlistedJobs resumes the schedules of the unlisted jobs that "stop all" has paused. It is the last step of a
+// rolling restart of all processes, which never starts a stopped service.
 func (o *operation) resumeUnlistedJobs(ctx context.Context) error {
 	jobs := o.replicas.Matching(func(r Replica) bool { return r.IsStoppedByAll && r.Program.IsJob && !r.IsLocal() })
 	results, err := o.actOnReplicas(ctx, startAction, o.node, []string{"all"}, jobs)
 	return o.reportReplicas(startAction, []string{"all"}, results, err)
 }
 
-// adviseOnLastingStops names the jobs and replicas that "stop all" has stopped. Unlike other programs, they do not
-// return with the daemon. It ignores errors, because the stop has already succeeded.
+// adviseOnLastingStops tells the user which jobs and replicas "stop all" has stopped. Unlike other programs, they stay
+// stopped when the daemon restarts. It ignores errors, because the stop has already succeeded.
 func (o *operation) adviseOnLastingStops(ctx context.Context) {
 	var jobs []struct {
 		ProcessName

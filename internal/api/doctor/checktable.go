@@ -185,8 +185,8 @@ var checkTable = []struct {
 		},
 		{
 			Check: Stopped,
-			Meaning: "`stop all` has stopped a job or a replica, and that node's daemon has started again since, " +
-				"without `restore_state`.",
+			Meaning: "A job or a replica that `stop all` has stopped is still stopped after a restart of that node's " +
+				"daemon. The check does not apply with `restore_state`.",
 			Remedy: "Start it. If it should stay stopped, stop it by its name, which ends the warning.",
 		},
 		{

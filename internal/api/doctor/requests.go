@@ -16,7 +16,7 @@ type RequestFailures struct {
 	Requests, Failed uint64
 	// Abandoned counts the Failed requests whose visitors gave up without a response.
 	Abandoned uint64
-	// IsMostly503 is true if most of the Failed requests got the status of maintenance mode.
+	// IsMostly503 is true if most of the Failed requests got status 503, as they do in maintenance mode.
 	IsMostly503 bool
 	// Paths has a line for each of the most frequent failures.
 	Paths []string
@@ -68,10 +68,12 @@ func FailingRequests(program *cluster.ProgramView, f RequestFailures, facts Fact
 	return p
 }
 
-// isMaintenanceFromBefore reports whether the failures are those of a maintenance window that was open when a roll-out
-// began. Either the roll-out's own request or the visitors' requests show that.
+// isMaintenanceFromBefore reports whether the failures come from maintenance mode that was already on when a roll-out
+// began. That is the case if the page gave status 503 to the roll-out's first request, or if the failures began earlier
+// than the roll-out.
 func (f RequestFailures) isMaintenanceFromBefore(r *rollout.Rollout, program process.Namespec) bool {
 	before := r.FindPageBefore(program)
-	wasOpen := before != nil && before.Status == 503 || f.Since.Before(time.UnixMilli(r.ID.StartedAt))
-	return f.IsMostly503 && wasOpen
+	gave503Before := before != nil && before.Status == 503
+	beganEarlier := f.Since.Before(time.UnixMilli(r.ID.StartedAt))
+	return f.IsMostly503 && (gave503Before || beganEarlier)
 }

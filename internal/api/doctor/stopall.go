@@ -5,8 +5,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// ForgottenStops warns of the jobs and replicas that "stop all" on a node keeps stopped, although the other programs
-// have returned with its daemon. node is "" for a standalone daemon.
+// ForgottenStops returns a warning for each named job or replica. These were stopped by "stop all" on a node, and are
+// still stopped although that node's daemon has restarted. node is "" for a standalone daemon.
 func ForgottenStops(v *cluster.View, node string, names []process.Namespec) (found []Problem) {
 	for _, name := range names {
 		program, _ := v.FindReplicas(name)
@@ -14,7 +14,7 @@ func ForgottenStops(v *cluster.View, node string, names []process.Namespec) (fou
 		target, origin := name.String(), "stop all"
 		switch {
 		case node == "":
-		case isClusterWide: // The list itself names the node of any other problem.
+		case isClusterWide: // This problem is listed without a node, so its text names the node.
 			origin += " on " + node
 		default:
 			target = "--nodes " + node + " " + target
@@ -26,13 +26,13 @@ func ForgottenStops(v *cluster.View, node string, names []process.Namespec) (fou
 			Name:     name.String(),
 			App:      name.Group,
 			Check:    Stopped,
-			Problem:  origin + " has stopped it, and it is still stopped after a new start of that daemon",
+			Problem:  origin + " has stopped it, and it is still stopped although the daemon has restarted since",
 			Hint:     start + " starts it; " + confirm,
 			Command:  start,
 			Shared:   isClusterWide,
 		}
 		if program == nil || program.Options.IsJob {
-			// A start runs a job at once, which is not safe to advise without an explanation.
+			// Starting a job runs it at once, so only the hint suggests the start, together with that fact.
 			p.Command = WhyCommand(p.Name)
 			p.Hint = start + " runs it at once and resumes its schedule; " + confirm
 			p.Impact = "the job does not run on its schedule"

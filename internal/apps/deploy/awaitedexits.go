@@ -33,15 +33,16 @@ func listAwaitedExits(t *config.ReplicaTemplate) (exits []awaitedExit) {
 func (e awaitedExit) refersTo(c cluster.ReplicaChange) bool {
 	need := process.Dependency{Name: e.Name}
 	first := process.Namespec{Group: c.Program.Group, Process: c.After.ReplicaName(c.Program.Process, 0)}
-	return c.Program != e.Waiter && (need.Matches(c.Program.Process, c.Program) || need.Matches(first.Process, first))
+	namesProgram := need.Matches(c.Program.Process, c.Program)
+	namesFirstReplica := need.Matches(first.Process, first)
+	return c.Program != e.Waiter && (namesProgram || namesFirstReplica)
 }
 
 // checkAwaitedExits refuses a version in which a replicated service that should run awaits the exit of a new replicated
 // service. It only warns if the waiting service will not start, if the user forces the roll-out, and in a rollback,
 // which may be the only way out of an outage.
 func (t *draftOrder) checkAwaitedExits(v *cluster.View, o methods.RolloutOptions) {
-	isRollback := t.ReusesVersion || t.To.Restores != 0
-	mayRefuse := !isRollback && !o.IsForced && !o.ForcesMigration
+	mayRefuse := !t.returnsToEarlierVersion() && !o.IsForced && !o.ForcesMigration
 	for _, node := range t.Nodes {
 		for _, exit := range t.preflights[node].Replicas.AwaitedExits {
 			startsWaiter := slices.ContainsFunc(t.Replicas, func(c cluster.ReplicaChange) bool {

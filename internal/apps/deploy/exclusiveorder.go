@@ -13,16 +13,17 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// An exclusive program and its successor have different leases. If both have replicas, the scheduler keeps them apart
-// in any order of the nodes. A process with the policy QUORUM comes and goes only in the turn of its node, so this file
-// orders the turns for it.
+// An exclusive program and the program that replaces it, its successor, have different leases, so the leases do not
+// stop them from running at the same time. If both have replicas, the scheduler prevents an overlap in any order of the
+// nodes. A process with the policy QUORUM is added or removed only when the roll-out updates its node, which is called
+// that node's turn. This file therefore gives the first turns to the owners: the nodes that run the old program.
 
-// listQuorumChanges returns what the plan of this node does to processes with the policy QUORUM. next and cfg are the
-// rules and the configuration after the set.
+// listQuorumChanges returns the processes with the policy QUORUM that the plan adds to this node or removes from it.
+// next and cfg are the rules and the configuration after the set.
 func (c clustered) listQuorumChanges(
 	s *sets, next *rules.Set, cfg *config.Config, plan []ops.PlanStep,
 ) (changes cluster.QuorumChanges) {
-	// A name has two steps if its process makes way for replicas.
+	// The plan both removes and adds a name if replicas replace the process of that name.
 	isAdded, isRemoved := map[process.Namespec]bool{}, map[process.Namespec]bool{}
 	for _, step := range plan {
 		switch supervisor.Action(step.Action) {
@@ -47,7 +48,7 @@ func (c clustered) listQuorumChanges(
 	v := s.scheduler.View()
 	for _, g := range cfg.Groups {
 		for _, spec := range g.Specs {
-			// A process that another node has already shares its lease with the new copy.
+			// If another node already has the process, both copies share one lease, so it is not a successor.
 			isNew := isAdded[spec.Namespec()] && v.Process(spec.Namespec()) == nil
 			if isNew && hasQuorum(next, spec) {
 				changes.Added = append(changes.Added, describe(spec))
@@ -60,7 +61,7 @@ func (c clustered) listQuorumChanges(
 // orderAroundExclusive gives the first turns to the nodes that must stop an exclusive program before its successor
 // starts, and warns if the two may still overlap. It must follow planPace. first is the value of --first.
 func (d *driver) orderAroundExclusive(t *draftOrder, first string) {
-	owners := t.findPredecessors()
+	owners := t.findOwners()
 	if len(owners) == 0 {
 		return
 	}
@@ -69,9 +70,9 @@ func (d *driver) orderAroundExclusive(t *draftOrder, first string) {
 	t.warnOfOverlap(owners)
 }
 
-// findPredecessors returns, by node, the exclusive processes and programs that only the turn of that node stops before
-// their successor starts.
-func (t *draftOrder) findPredecessors() map[string][]string {
+// findOwners returns, by node, the names of the old exclusive programs that stop only in the turn of that node. It
+// returns nil if the roll-out adds no successor that depends on the order of the turns.
+func (t *draftOrder) findOwners() map[string][]string {
 	owners := map[string][]string{}
 	hasSuccessor := false
 	for _, c := range t.Replicas {
@@ -99,7 +100,8 @@ func (t *draftOrder) findPredecessors() map[string][]string {
 	return owners
 }
 
-// putOwnersFirst moves the owners ahead of all nodes but first, and lets no node switch before its turn.
+// putOwnersFirst moves the owners to the front of the order, behind only the node that --first names. It also resets
+// the pace, so that no node switches to the new version before its turn.
 func (t *draftOrder) putOwnersFirst(owners map[string][]string, first string) {
 	rank := func(node string) int {
 		switch {
@@ -114,7 +116,8 @@ func (t *draftOrder) putOwnersFirst(owners map[string][]string, first string) {
 	t.Pace = rollout.Pace{}
 }
 
-// warnOfOverlap warns of each owner whose turn may come too late. The first node always has its turn alone.
+// warnOfOverlap adds a warning for each owner whose turn may come after the successor has started. The first node needs
+// no warning, because no other node changes during its turn.
 func (t *draftOrder) warnOfOverlap(owners map[string][]string) {
 	for turn, node := range t.Nodes {
 		var cause string
@@ -122,17 +125,56 @@ func (t *draftOrder) warnOfOverlap(owners map[string][]string) {
 		case turn == 0 || owners[node] == nil:
 			continue
 		case owners[t.Nodes[0]] == nil:
-			cause = "--first gives the first turn to " + t.Nodes[0]
+			cause = "--first makes " + t.Nodes[0] + " change before the node that runs it"
 		case slices.ContainsFunc(t.Nodes[:turn], t.startsSuccessor):
-			cause = "only one node can have the first turn"
+			cause = "the old programs run on several nodes, and only one node can change first"
 		case t.Parallel > 1 && len(t.Nodes) > 2:
 			cause = "--parallel lets other nodes change at the same time"
 		default:
 			continue
 		}
-		t.warnings.add(node, "the exclusive program "+listNames(newNameSet(owners[node]).sorted())+
-			" may run beside its successor, because "+cause+": stop the old program before you apply the set")
+		t.addOverlapWarning(node, owners[node], cause)
 	}
+}
+
+// warnOfEarlySuccessor adds a warning if the prelude starts a new service with the policy QUORUM before an old exclusive
+// program has stopped. The prelude precedes all turns, so the order of the nodes cannot prevent that overlap. A required
+// step does not count as a successor, because it is meant to run while the old programs still serve.
+func (t *draftOrder) warnOfEarlySuccessor(changes sequenceChanges) {
+	isSuccessor := map[process.Namespec]bool{}
+	for _, found := range t.preflights {
+		for _, p := range found.Replicas.Quorum.Added {
+			isSuccessor[p.Name] = true
+		}
+	}
+	for _, c := range changes.additions() {
+		if c.Kind == addsStep {
+			delete(isSuccessor, c.Process)
+		}
+	}
+	i := slices.IndexFunc(t.Prelude.Starts, func(start rollout.EarlyStart) bool {
+		return isSuccessor[process.ParseNamespec(start.Name)]
+	})
+	if i < 0 {
+		return
+	}
+	isRemovedEarly := func(name string) bool {
+		return slices.ContainsFunc(t.Prelude.Removals, func(removal rollout.EarlyRemoval) bool {
+			return process.ParseNamespec(removal.Name) == process.ParseNamespec(name)
+		})
+	}
+	cause := process.ParseNamespec(t.Prelude.Starts[i].Name).String() + " starts before the first node changes"
+	owners := t.findOwners()
+	for _, node := range t.Nodes {
+		if remaining := slices.DeleteFunc(owners[node], isRemovedEarly); len(remaining) > 0 {
+			t.addOverlapWarning(node, remaining, cause)
+		}
+	}
+}
+
+func (t *draftOrder) addOverlapWarning(node string, oldPrograms []string, cause string) {
+	t.warnings.add(node, "the exclusive program "+listNames(newNameSet(oldPrograms).sorted())+
+		" may run beside its successor, because "+cause+": stop the old program before you apply the set")
 }
 
 // startsSuccessor reports whether the turn of a node starts a successor that does not wait for the other nodes. The

@@ -64,12 +64,45 @@ func TestOwnerOfExclusiveProgramGoesFirst(t *testing.T) {
 			}
 			draft.preflights[node] = found
 		}
-		owners := draft.findPredecessors()
+		owners := draft.findOwners()
 		draft.putOwnersFirst(owners, test.first)
 		draft.warnOfOverlap(owners)
 		order, warnings := strings.Join(draft.Nodes, " "), strings.Join(draft.warnings.lines(), "\n")
 		if order != test.wantOrder || (warnings == "") != (test.warning == "") || !strings.Contains(warnings, test.warning) {
 			t.Errorf("%s: got the order %s and the warnings %q", test.name, order, warnings)
+		}
+	}
+}
+
+func TestEarlyStartOfSuccessorWarns(t *testing.T) {
+	old, db := process.ParseNamespec("ledger"), process.ParseNamespec("shop:db")
+	step, web := process.ParseNamespec("shop:migrate"), process.ParseNamespec("shop:web")
+	sequence := []sequenceChange{
+		{Process: db, Kind: addsProcess, Application: 1, Program: 1},
+		{Process: step, Kind: addsStep, Application: 1, Program: 2},
+		{Process: web, Kind: restartsCopy, Application: 1, Program: 3},
+	}
+	for name, test := range map[string]struct {
+		added, removed []cluster.QuorumProcess
+		wantsWarning   bool
+	}{
+		"a service before the step": {
+			added:        []cluster.QuorumProcess{{Name: db}},
+			removed:      []cluster.QuorumProcess{{Name: old}},
+			wantsWarning: true,
+		},
+		"only the step":  {added: []cluster.QuorumProcess{{Name: step}}, removed: []cluster.QuorumProcess{{Name: old}}},
+		"no successor":   {removed: []cluster.QuorumProcess{{Name: old}}},
+		"no predecessor": {added: []cluster.QuorumProcess{{Name: db}}},
+	} {
+		found := preflightResult{Sequence: sequence}
+		found.Replicas.Quorum = cluster.QuorumChanges{Added: test.added, Removed: test.removed}
+		draft := &draftOrder{preflights: map[string]preflightResult{"n1": found}}
+		draft.Nodes = []string{"n1"}
+		draft.planPrelude(&cluster.View{})
+		warnings := strings.Join(draft.warnings.lines(), "\n")
+		if strings.Contains(warnings, "ledger may run beside its successor, because shop:db starts") != test.wantsWarning {
+			t.Errorf("%s: got the warnings %q", name, warnings)
 		}
 	}
 }

@@ -70,7 +70,8 @@ type preflightResult struct {
 	WillSoak bool `json:"will_soak,omitempty"`
 	// Sequence lists what a set changes in the start sequences.
 	Sequence []sequenceChange `json:"sequence,omitempty"`
-	// Processes and Predecessors decide which new processes of a set start early.
+	// Processes lists the processes that the set adds or changes, and Predecessors the running processes that it
+	// removes and that a new process may replace. planEarlyDependencies uses both.
 	Processes    []plannedProcess `json:"processes,omitempty"`
 	Predecessors []predecessor    `json:"predecessors,omitempty"`
 

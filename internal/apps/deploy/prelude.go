@@ -12,8 +12,9 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// runPrelude carries out this node's part of a rollout.Prelude. It returns nil when it is this node's turn, and the Master
-// has started its part. Each node asks for the steps, but the Master starts none that has succeeded already.
+// runPrelude carries out this node's part of a rollout.Prelude. It returns nil when it is this node's turn, and the
+// Master has started the prelude's managed processes. Each node asks the Master for the steps, but the Master does not
+// repeat a step that has succeeded.
 func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *openTrial) error {
 	if err := d.removeEarly(ctx, r, trial); err != nil {
 		return err
@@ -63,8 +64,9 @@ func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *open
 	return nil
 }
 
-// createDependents creates each process with EarlyStart.After when those processes have started. It returns early if
-// this node has the turn, because the node may then be the one that has to ask the Master for them.
+// createDependents creates the processes that have an EarlyStart.After, each as soon as the processes in that list have
+// started. It returns early when this node's turn begins, because this node may then have to ask the Master to start
+// those dependencies, and would otherwise wait forever.
 func (d *driver) createDependents(ctx context.Context, r *rollout.Rollout, trial *openTrial) {
 	isPending := func(name string) bool {
 		p := d.view().Process(process.ParseNamespec(name))
@@ -86,11 +88,11 @@ func (d *driver) createDependents(ctx context.Context, r *rollout.Rollout, trial
 	}
 }
 
-// awaitDependents gives the other nodes some time for createDependents.
+// awaitDependents waits up to peerTimeout until the other nodes have created the named processes in createDependents.
 func (d *driver) awaitDependents(ctx context.Context, r *rollout.Rollout, names nameSet) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	_ = d.awaitCreated(ctx, r, names) // The process that needs a missing one fails, and says so.
+	_ = d.awaitCreated(ctx, r, names) // If a process is still missing, its dependent fails and reports that.
 }
 
 // removeEarly removes this node's processes in Prelude.Removals, and waits until the other nodes have removed theirs.
@@ -109,8 +111,8 @@ func (d *driver) removeEarly(ctx context.Context, r *rollout.Rollout, trial *ope
 	return d.awaitPrelude(ctx, r, d.checkRemovalsDone)
 }
 
-// checkRemovalsDone returns an error if a node still has a process that the prelude removes. A node that no longer
-// takes part counts for as long as it runs the process.
+// checkRemovalsDone returns an error if a node still has a process that the prelude removes. If a node has left the
+// roll-out, its process counts only while it is running.
 func (d *driver) checkRemovalsDone(r *rollout.Rollout) error {
 	v := d.view()
 	for _, removal := range r.Prelude.Removals {
@@ -169,7 +171,8 @@ func (d *driver) awaitTurn(ctx context.Context, r *rollout.Rollout) error {
 	return ctx.Err()
 }
 
-// awaitPrelude waits until check finds that the other nodes have done their part. It returns the last result of check.
+// awaitPrelude calls check after each change in the cluster, until check returns nil, the phase ends or startTimeout
+// has passed. It returns the last result of check.
 func (d *driver) awaitPrelude(ctx context.Context, r *rollout.Rollout, check func(*rollout.Rollout) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()

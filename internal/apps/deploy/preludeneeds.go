@@ -14,17 +14,21 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// This file finds the new processes of a set that others wait for. A node judges its processes in its turn, but a new
-// managed process starts after the last turn, and a new plain one in the turn of its own node. That may be too late.
+// This file finds the new processes of a set that must start early, because other programs name them in depends_on.
+//
+// A roll-out updates one node after another. During its turn, a node waits until its changed processes are healthy. But
+// a new managed process, which has rules, normally starts after the last turn, and a new plain process, which has none,
+// starts in the turn of its own node. An earlier turn that needs such a process would wait until it times out.
 
-// plannedProcess is a process, or a whole replicated program, that a node has with a set. Jobs do not count.
+// plannedProcess describes a process, or a whole replicated program, that a node will have once a set is applied. Jobs
+// are left out.
 type plannedProcess struct {
 	Process process.Namespec     `json:"process"`
 	Program string               `json:"program"`
 	Kind    plannedKind          `json:"kind"`
 	Needs   []process.Dependency `json:"needs,omitempty"`
 	IsNew   bool                 `json:"new,omitempty"`
-	// Starts is true if the roll-out starts or restarts the process although nothing depends on it.
+	// Starts is true if the roll-out starts or restarts the process even if no other process depends on it.
 	Starts bool `json:"starts,omitempty"`
 }
 
@@ -36,7 +40,7 @@ const (
 	replicatedProgram plannedKind = "replicated"
 )
 
-// isJudgedInTurn reports whether the turn of the node lasts until the process runs.
+// isJudgedInTurn reports whether a node waits for the process to run before the node ends its turn.
 func (p plannedProcess) isJudgedInTurn() bool {
 	return p.Starts && !(p.Kind == managedProcess && p.IsNew)
 }
@@ -64,12 +68,14 @@ func listPlannedProcesses(
 				Needs: spec.Dependencies, IsNew: isNew, Starts: restarts || spec.Autostart}
 			if app := next.Application(g.Name, rules.Config); app.Managed {
 				p.Kind = managedProcess
-				p.Starts = p.Starts || app.StartSequence > 0 && next.Program(g.Name, spec.Name).StartSequence > 0
+				isInStartSequence := app.StartSequence > 0 && next.Program(g.Name, spec.Name).StartSequence > 0
+				p.Starts = p.Starts || isInStartSequence
 			}
 			planned = append(planned, p)
 		}
 		for _, t := range g.Replicated {
-			if t.IsJob || t.First.IsTask || t.Count == 0 && !t.IsOnAllNodes {
+			hasNoReplicas := t.Count == 0 && !t.IsOnAllNodes
+			if t.IsJob || t.First.IsTask || hasNoReplicas {
 				continue
 			}
 			isNew := actions[t.Name()] == supervisor.AddAction
@@ -77,15 +83,16 @@ func listPlannedProcesses(
 				name := process.ParseNamespec(step.Name)
 				return name == t.Name() || name.Group == g.Name && t.HasReplica(name.Process)
 			})
+			staysStopped := isNew && t.BeginsStopped
 			planned = append(planned, plannedProcess{Process: t.Name(), Program: t.Program, Kind: replicatedProgram,
-				Needs: t.First.Dependencies, IsNew: isNew, Starts: changes && !(isNew && t.BeginsStopped)})
+				Needs: t.First.Dependencies, IsNew: isNew, Starts: changes && !staysStopped})
 		}
 	}
 	return planned
 }
 
-// predecessor is a running process that a set removes, and that is exclusive or no replica. Any new process may be the
-// same program under another name, so none may start early while a predecessor runs.
+// A predecessor is a running process that a set removes, and that is exclusive or is not a replica. Any new process may
+// be the same program under another name, so no new dependency may start early while a predecessor runs.
 type predecessor struct {
 	Process   process.Namespec `json:"process"`
 	IsReplica bool             `json:"replica,omitempty"`
@@ -113,7 +120,7 @@ type setProcesses struct {
 	predecessors []predecessor
 }
 
-// placedProcess is a plannedProcess with the nodes that plan it, in the order of their turns.
+// placedProcess is a plannedProcess with the nodes that will have it, in the order of their turns.
 type placedProcess struct {
 	plannedProcess
 	nodes []string
@@ -138,16 +145,21 @@ func combineProcesses(turns []string, preflights map[string]preflightResult) *se
 	return s
 }
 
-// compareWith adds what only the cluster knows: a process that keeps running elsewhere is not new, stopped replicas do
-// not start, and missing ones do.
+// compareWith corrects IsNew and Starts with the state of the whole cluster, which the plan of a single node lacks. A
+// process is not new if it keeps running on another node. The roll-out does not start replicas that a user has stopped,
+// but it does start those that should run and are missing.
 func (s *setProcesses) compareWith(v *cluster.View) {
 	for name, p := range s.byName {
 		if p.Kind != replicatedProgram {
-			known, moves := v.Process(name), slices.Contains(s.predecessors, predecessor{Process: name})
-			p.IsNew = p.IsNew && (known == nil || len(known.Running) == 0 || moves)
+			known := v.Process(name)
+			isRunning := known != nil && len(known.Running) > 0
+			isRemovedFromOldNode := slices.Contains(s.predecessors, predecessor{Process: name})
+			p.IsNew = p.IsNew && (!isRunning || isRemovedFromOldNode)
 		} else if known := v.Program(name); known != nil && len(known.Replicas) > 0 {
 			p.IsNew = false
-			p.Starts = known.Desired > 0 && p.Starts || known.Running < known.Desired
+			restartsReplicas := p.Starts && known.Desired > 0
+			lacksReplicas := known.Running < known.Desired
+			p.Starts = restartsReplicas || lacksReplicas
 		}
 	}
 }
@@ -161,19 +173,20 @@ func (s *setProcesses) all() []*placedProcess {
 
 // newDependencies returns the new processes, except replicas, that the depends_on of a process names.
 func (s *setProcesses) newDependencies(name process.Namespec) []*placedProcess {
-	user := s.byName[name]
-	if user == nil || len(user.Needs) == 0 {
+	dependent := s.byName[name]
+	if dependent == nil || len(dependent.Needs) == 0 {
 		return nil
 	}
 	return slices.DeleteFunc(s.all(), func(p *placedProcess) bool {
-		isNamed := slices.ContainsFunc(user.Needs, func(need process.Dependency) bool {
+		isNamed := slices.ContainsFunc(dependent.Needs, func(need process.Dependency) bool {
 			return need.Matches(p.Program, p.Process)
 		})
-		return !isNamed || p == user || !p.IsNew || p.Kind == replicatedProgram
+		return !isNamed || p == dependent || !p.IsNew || p.Kind == replicatedProgram
 	})
 }
 
-// findAwaited returns the new processes that a turn would wait for in vain.
+// findAwaited returns the new dependencies that must start early, because they would otherwise start after the turn
+// that waits for them.
 func (s *setProcesses) findAwaited() (awaited []process.Namespec) {
 	for _, judged := range s.all() {
 		if !judged.isJudgedInTurn() {
@@ -183,8 +196,9 @@ func (s *setProcesses) findAwaited() (awaited []process.Namespec) {
 		inTurn := []*placedProcess{judged}
 		for i := 0; i < len(inTurn); i++ {
 			for _, p := range s.newDependencies(inTurn[i].Process) {
+				startsInLaterTurn := p.Starts && s.firstTurnOf(p) > s.firstTurnOf(judged)
 				switch {
-				case p.Kind == managedProcess, p.Starts && s.firstTurnOf(p) > s.firstTurnOf(judged):
+				case p.Kind == managedProcess, startsInLaterTurn:
 					awaited = append(awaited, p.Process)
 				case !p.Starts && !slices.Contains(inTurn, p):
 					inTurn = append(inTurn, p)
@@ -197,8 +211,8 @@ func (s *setProcesses) findAwaited() (awaited []process.Namespec) {
 
 func (s *setProcesses) firstTurnOf(p *placedProcess) int { return slices.Index(s.turns, p.nodes[0]) }
 
-// listEarlyStarts returns the given processes and the new ones that they need, each after those that it needs. A
-// process needs what its depends_on names, and what findEarlier returns for it.
+// listEarlyStarts returns the named processes and all new processes that they need, with dependencies first. A process
+// needs the processes in its depends_on, and those that findEarlier returns for it.
 func (s *setProcesses) listEarlyStarts(names []process.Namespec, order sequenceChanges) (starts []rollout.EarlyStart) {
 	seen := map[process.Namespec]bool{}
 	var visit func(process.Namespec)
@@ -226,11 +240,11 @@ func (s *setProcesses) listEarlyStarts(names []process.Namespec, order sequenceC
 }
 
 // findManagedNeeds returns the new managed processes that a plain one depends on, also through other plain ones.
-func (s *setProcesses) findManagedNeeds(user *placedProcess) []string {
-	if user.Kind != plainProcess {
+func (s *setProcesses) findManagedNeeds(dependent *placedProcess) []string {
+	if dependent.Kind != plainProcess {
 		return nil
 	}
-	managed, plain := nameSet{}, []*placedProcess{user}
+	managed, plain := nameSet{}, []*placedProcess{dependent}
 	for i := 0; i < len(plain); i++ {
 		for _, p := range s.newDependencies(plain[i].Process) {
 			if p.Kind == managedProcess {

@@ -100,8 +100,8 @@ func (s sequenceChanges) additions() (added []sequenceChange) {
 	return added
 }
 
-// findEarlier returns what a set adds before a new process: the earlier processes of its application, and the required
-// steps of earlier applications.
+// findEarlier returns the new processes that must start before the named new process: those that come earlier in its
+// application, and the required steps of earlier applications.
 func (s sequenceChanges) findEarlier(name process.Namespec) (earlier []process.Namespec) {
 	added := s.additions()
 	i := slices.IndexFunc(added, func(c sequenceChange) bool { return c.Process == name })
@@ -186,22 +186,27 @@ func (t *draftOrder) planPrelude(v *cluster.View) {
 		t.Prelude = rollout.Prelude{}
 	}
 	t.planEarlyDependencies(v, changes)
+	t.warnOfEarlySuccessor(changes)
 	if !t.Prelude.IsZero() {
 		t.Pace.EarlyNodes = len(t.Nodes)
 	}
 }
 
-// planEarlyDependencies adds the new processes to the prelude that a turn would wait for in vain. None of them starts
-// beside a predecessor. Going back to an earlier set has to succeed whatever has replaced that set, so it removes the
-// predecessors first, unless they are replicas, which only the scheduler removes.
+// planEarlyDependencies adds to the prelude the new dependencies that would otherwise start too late for the programs
+// that wait for them.
+//
+// It adds none if the set has a predecessor, because the two might be the same program. "apply --back" is an exception,
+// because it must be able to restore an earlier set: its prelude removes the predecessors first. That is not possible
+// if a predecessor is a replica, because only the scheduler removes replicas.
 func (t *draftOrder) planEarlyDependencies(v *cluster.View, changes sequenceChanges) {
 	processes := combineProcesses(t.Nodes, t.preflights)
 	processes.compareWith(v)
 	t.Additions = processes.listAdditions()
 	awaited, predecessors := processes.findAwaited(), processes.predecessorNames()
-	isGoingBack := t.To.Restores != 0
+	restoresEarlierSet := t.To.Restores != 0
 	replacesReplica := slices.ContainsFunc(processes.predecessors, func(p predecessor) bool { return p.IsReplica })
-	if len(predecessors) > 0 && (!isGoingBack || replacesReplica) {
+	mayRemoveEarly := restoresEarlierSet && !replacesReplica
+	if len(predecessors) > 0 && !mayRemoveEarly {
 		t.Predecessors = predecessors
 		return
 	}
@@ -210,7 +215,7 @@ func (t *draftOrder) planEarlyDependencies(v *cluster.View, changes sequenceChan
 	}
 	if node := findOlderNode(v, cluster.EarlyDependenciesProtocol); node != "" {
 		t.warnings.add(node, "it runs an earlier release of supvisors, so "+awaited[0].String()+" does not start "+
-			"before the programs that name it in depends_on: upgrade it first, or add that program in a set of its own")
+			"before the programs that name it in depends_on: upgrade it first, or add that program in a separate set")
 		return
 	}
 	var early []process.Namespec
@@ -233,7 +238,8 @@ func (t *draftOrder) findRemovers(name string) []string {
 	})
 }
 
-// findOlderNode returns a running node that lacks a protocol, or "".
+// findOlderNode returns the nick of a running node whose protocol number is lower than protocol, or "" if there is
+// none.
 func findOlderNode(v *cluster.View, protocol int) string {
 	for _, n := range v.Instances {
 		if n.State == cluster.InstanceRunning && n.Modes.Protocol < protocol {

@@ -20,7 +20,8 @@ type replicaPreflight struct {
 	HasOthers bool `json:"has_others,omitempty"`
 	// Limits holds the nodes options of the programs that need replicas, including programs that this node lacks.
 	Limits []config.NodeSelector `json:"limits,omitempty"`
-	// AwaitedExits is empty in responses from releases up to 0.6.
+	// AwaitedExits lists the NAME(exited) dependencies of the replicated services. It is empty in responses from
+	// releases up to 0.6.
 	AwaitedExits []awaitedExit `json:"awaited_exits,omitempty"`
 }
 
@@ -80,7 +81,7 @@ func affectedTemplates(groups []config.Group, affects func(*process.Spec) bool) 
 func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool) {
 	proposal := cluster.ReplicaProposal{
 		KeepsOptions: !t.Subject.HasConfiguration(),
-		IsRollback:   t.ReusesVersion || t.To.Restores != 0,
+		IsRollback:   t.returnsToEarlierVersion(),
 		DataNode:     t.DataNode,
 		LeavesData:   t.leavesData,
 		LeftBytes:    map[string]int64{},
@@ -123,6 +124,9 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 		}
 	}
 }
+
+// returnsToEarlierVersion reports whether the roll-out is a rollback or an "apply --back".
+func (t *draftOrder) returnsToEarlierVersion() bool { return t.ReusesVersion || t.To.Restores != 0 }
 
 // proposeForAbsent removes the programs that no node of a roll-out keeps from the other nodes too. A node that has
 // just failed still offers them.

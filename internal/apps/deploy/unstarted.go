@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// adviseOnUnstarted extends a failure with the new programs of a set that have not started, because the failed process
-// may need them.
+// adviseOnUnstarted adds advice to the error of a roll-out if new programs of the set have not started yet, because the
+// failed process may need them.
 func (d *driver) adviseOnUnstarted(r *rollout.Rollout, err error) error {
 	unstarted := slices.DeleteFunc(slices.Clone(r.Additions), d.hasStarted)
 	for _, advice := range describeUnstarted(unstarted, r.Predecessors, d.deps.NodeName) {
@@ -19,13 +19,14 @@ func (d *driver) adviseOnUnstarted(r *rollout.Rollout, err error) error {
 	return err
 }
 
-// hasStarted reports whether any node has tried to start a new program. It asks this node first, because the view may
-// lag behind a failure here.
+// hasStarted reports whether any node has tried to start a new program. It checks this node's processes first, because
+// the cluster view may not yet show a start that has just failed here.
 func (d *driver) hasStarted(a rollout.Addition) bool {
 	name := process.ParseNamespec(a.Name)
 	for _, p := range d.deps.Supervisor.Processes() {
-		isMeant := p.Info.Namespec() == name || a.IsReplicated && p.Spec.Group == name.Group && p.Spec.Program == name.Process
-		if isMeant && (p.Info.State != process.Stopped || !p.Info.Start.IsZero()) {
+		isItsReplica := a.IsReplicated && p.Spec.Group == name.Group && p.Spec.Program == name.Process
+		wasStarted := p.Info.State != process.Stopped || !p.Info.Start.IsZero()
+		if (p.Info.Namespec() == name || isItsReplica) && wasStarted {
 			return true
 		}
 	}
@@ -40,7 +41,8 @@ func (d *driver) hasStarted(a rollout.Addition) bool {
 	})
 }
 
-// describeUnstarted returns the advice for a failure on a node.
+// describeUnstarted returns the sentences that name the unstarted programs, and say how to start them earlier. node is
+// the node on which the roll-out has failed.
 func describeUnstarted(unstarted []rollout.Addition, predecessors []string, node string) []string {
 	if len(unstarted) == 0 {
 		return nil
@@ -50,15 +52,16 @@ func describeUnstarted(unstarted []rollout.Addition, predecessors []string, node
 		names = append(names, process.ParseNamespec(a.Name).String())
 	}
 	advice := []string{"The set adds " + listNames(names) + ", which had not started yet. " +
-		"If a program needs a new one, name the new one in its depends_on"}
+		"If the failed program needs a new program, list that program in its depends_on"}
 	if len(predecessors) > 0 {
-		advice = append(advice, "depends_on starts nothing early here, because the set removes "+listNames(predecessors)+
-			", which a new program may replace. Remove the old programs in a set of their own")
+		advice = append(advice, "Even with depends_on, no new dependency starts early, because the set removes "+
+			listNames(predecessors)+", which may be the same program under an old name. "+
+			"Remove the old programs in a separate set first")
 	}
 	for i, a := range unstarted {
 		mayStartEarly := !a.IsReplicated && len(predecessors) == 0
 		if a.FirstNode != "" && a.FirstNode != node && !mayStartEarly {
-			return append(advice, "To start "+names[i]+" in the first turn, use --first "+a.FirstNode)
+			return append(advice, "To start "+names[i]+" at the beginning of the roll-out, use --first "+a.FirstNode)
 		}
 	}
 	return advice

@@ -18,12 +18,13 @@ type EarlyStart struct {
 	Name string `json:"name"`
 	// Nodes lists the nodes that have the process with the new set.
 	Nodes []string `json:"nodes"`
-	// After lists the managed processes in Starts that a plain process depends on. Its nodes create it only once these
-	// have started, because a trial fails a process whose dependency stays stopped.
+	// After lists the managed processes in Starts that this process depends on. It is set only for a process without
+	// rules. The nodes create the process only after these have started, because a node fails the roll-out if the
+	// dependency of a new process stays stopped.
 	After []string `json:"after,omitempty"`
 }
 
-// An EarlyRemoval is an old process in a Prelude.
+// An EarlyRemoval is an old process that a Prelude removes before it starts any new process.
 type EarlyRemoval struct {
 	Name string `json:"name"`
 	// Nodes lists the nodes from which the set removes the process.
@@ -34,7 +35,8 @@ type EarlyRemoval struct {
 type Addition struct {
 	Name         string `json:"name"`
 	IsReplicated bool   `json:"replicated,omitempty"`
-	// FirstNode is the first node that has it. It is empty if that node has the first turn, or if the Master chooses.
+	// FirstNode is the earliest node in the order of the roll-out that gets the program. It is empty if that node is
+	// the first of the whole roll-out, or if the Master chooses the node.
 	FirstNode string `json:"first_node,omitempty"`
 }
 

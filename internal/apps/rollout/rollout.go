@@ -222,11 +222,11 @@ type Request struct {
 	// HasScope is false if an older daemon planned or led the roll-out. Such a daemon drops Scope, Tolerated
 	// and Autostart, so the Master does not know which managed processes to start.
 	HasScope bool `json:"has_scope,omitempty"`
-	// Prelude is zero unless a set adds a required step before a process that it restarts, or a process that a turn
-	// would wait for in vain.
+	// Prelude is zero unless a set adds a required step before a process that it restarts, or adds a dependency that
+	// would otherwise start too late.
 	Prelude Prelude `json:"prelude,omitzero"`
-	// Additions lists the new programs of a set, and Predecessors the removed processes that keep them from starting
-	// early. Both only serve to explain a failure.
+	// Additions lists the new programs of a set. Predecessors lists the removed processes that prevent an early start
+	// of these programs. Both are used only to explain a failure.
 	Additions    []Addition `json:"additions,omitempty"`
 	Predecessors []string   `json:"predecessors,omitempty"`
 

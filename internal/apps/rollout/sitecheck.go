@@ -55,8 +55,7 @@ func (o *Request) FindPageBefore(program process.Namespec) *PageResponse {
 // version may have served earlier.
 func (o *Request) ListNewPages() (programs []process.Namespec) {
 	for _, c := range o.Replicas {
-		hasPredecessor := c.Predecessor != process.Namespec{}
-		if !o.ReusesVersion && !hasPredecessor && !o.HasOldPage(c.Program) {
+		if !o.ReusesVersion && !c.HasPredecessor() && !o.HasOldPage(c.Program) {
 			programs = append(programs, c.Program)
 		}
 	}

@@ -13,9 +13,10 @@ import (
 // Serves reports whether the response passes the site check. Unlike IsGood, it accepts status 400.
 func (r PageResponse) Serves() bool { return r.Status != 0 && r.Status < 500 }
 
-// SiteStatus returns the status of a page whose first response has the status first, and whose redirects end with the
-// status final, or with 0 if they lead nowhere. A server error behind a redirect counts. Status 503 does not, because an
-// app may redirect to its maintenance page.
+// SiteStatus returns the status by which the site check judges a page. first is the status of the first response. final
+// is the status at the end of the redirects, or 0 if they end without a response. The result is final if that is a
+// server error, and first otherwise. A final status 503 is ignored, because an app may redirect to its maintenance
+// page.
 func SiteStatus(first, final int) int {
 	if final >= 500 && final != 503 {
 		return final
@@ -76,8 +77,9 @@ func (e SiteEvidence) MayBeAPI() bool {
 
 func (e SiteEvidence) hasServed() bool { return e.Before != nil && e.Before.Serves() }
 
-// HasNeverServed reports whether the page is known to have failed ever since it was new. Only then may the check advise
-// a ready_check, which would excuse the outage of any other page too.
+// HasNeverServed reports whether the page is known to have failed ever since it was first deployed. Only then may the
+// failure message suggest a ready_check. For a page that once worked, a ready_check would turn a real outage into a
+// mere warning.
 func (e SiteEvidence) HasNeverServed() bool {
 	return e.MayBeAPI() && (e.IsNew || e.Problem != nil && e.Problem.HasNeverServed)
 }
@@ -108,8 +110,8 @@ func (e SiteEvidence) Judge() SiteVerdict {
 	return SiteFails
 }
 
-// EndsProblem reports whether the check ends an open problem, because the page serves or the program needs none.
-// Maintenance mode ends no problem, because it hides whether the fix works.
+// EndsProblem reports whether the check closes an open problem, because the page serves or the program needs no front
+// page. Maintenance mode leaves the problem open, because it hides whether the page works again.
 func (e SiteEvidence) EndsProblem() bool {
 	return e.Problem != nil && (e.Judge() == SitePasses || e.isAPI())
 }

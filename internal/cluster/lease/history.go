@@ -51,8 +51,8 @@ type ScheduleState struct {
 	Clock int64 `json:"clock"`
 	// Node is the node that recorded the request.
 	Node string `json:"node"`
-	// StoppedByAllOn has the nicks of the nodes whose "stop all" keeps the job stopped. It is empty if a user has named
-	// the job or its group. Releases up to 0.6 drop it.
+	// StoppedByAllOn has the nicks of the nodes whose "stop all" keeps the job stopped. It is empty if a user has
+	// stopped the job or its group by name. Releases up to 0.6 drop it.
 	StoppedByAllOn process.NameList `json:"stopped_by_all_on,omitempty"`
 }
 

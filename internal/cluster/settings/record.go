@@ -20,9 +20,9 @@ const (
 	// HostStop marks the Run record with the same name as part of a host stop, which stops one node's processes. The
 	// mark does not apply if the Run record is newer. The value is the nick of the node.
 	HostStop Kind = "host_stop"
-	// StopOfAll accompanies each HostStop, and applies as long as that does. The value is a process.NameList with the
-	// nicks of the nodes whose "stop all" keeps the replica stopped. It is empty if a user has named the replica or its
-	// group. Releases up to 0.6 ignore it.
+	// StopOfAll is written with each HostStop record, and applies as long as that record does. The value is a
+	// process.NameList with the nicks of the nodes whose "stop all" keeps the replica stopped. It is empty if a user
+	// has stopped the replica or its group by name. Releases up to 0.6 ignore it.
 	StopOfAll Kind = "stop_of_all"
 	// TaskRun notes that the replica of a manual task has had the run that an earlier Run record has asked for. It is
 	// named like the Run record of that replica. The value is Begun, Succeeded or Failed. With the value Pending, the

@@ -10,8 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/hostport"
 )
 
-// The loader refuses a long path only in the option sockets. It accepts the others, because the client and the other
-// programs must still work with such a file.
+// This file checks that the paths of Unix sockets are short enough to bind. The configuration loader does that only for
+// the option "sockets". It accepts a long path in other options, because the client and the unaffected programs must
+// still work with such a configuration.
 
 // maxPID is the largest pid that Linux can be configured to assign.
 const maxPID = 1<<22 - 1

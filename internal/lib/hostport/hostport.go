@@ -12,10 +12,12 @@ import (
 // MaxUnixPath is the longest path of a Unix socket that Linux accepts, in bytes.
 const MaxUnixPath = 107
 
-// TemporaryUnixName is the name of a server's Unix socket while it is being created. The number is the pid of its creator.
+// TemporaryUnixName is the format of the name that a server's Unix socket has while it is being created. The number is
+// the server's pid.
 const TemporaryUnixName = ".%d.sock"
 
-// TemporaryUnixPath returns the path to which the process with this pid binds a socket, before it links the socket to path.
+// TemporaryUnixPath returns the path to which the server with this pid binds a socket, before it links the socket to
+// path.
 func TemporaryUnixPath(path string, pid int) string {
 	return filepath.Join(filepath.Dir(path), fmt.Sprintf(TemporaryUnixName, pid))
 }

@@ -29,8 +29,8 @@ type Visit struct {
 	// Timeout limits the first request, as in FetchPage. FollowUpTimeout limits each request that follows a redirect, and
 	// each wait for a body without a declared length.
 	Timeout, FollowUpTimeout time.Duration
-	// NeedsOnlyStatus makes the visit wait for such a body as briefly as FetchPage does. Only the statuses of its result
-	// are then reliable.
+	// NeedsOnlyStatus shortens the wait for a body without a declared length to maxBodyTime, as in FetchPage. The body
+	// may then be incomplete, so only the status codes in the result are reliable.
 	NeedsOnlyStatus bool
 }
 

@@ -30,8 +30,8 @@ func frontPageQuery(r cluster.ReplicaView) pageQuery {
 	return pageQuery{Replica: r.Name, Version: r.Info.Replica.Version, IsOfSiteCheck: true}
 }
 
-// sitePageTimeout limits the request for a page together with its redirects. It exceeds pageTimeout, so that the first
-// request reports its own timeout.
+// sitePageTimeout limits the request for a page together with its redirects. It is longer than pageTimeout, so that a
+// first request that hangs fails with the error message of pageTimeout.
 const sitePageTimeout = pageTimeout + time.Second
 
 // fetchSitePage is like fetchPage, but follows redirects, and returns the status that rollout.SiteStatus chooses.
