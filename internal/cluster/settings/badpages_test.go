@@ -20,6 +20,9 @@ func TestPageProblemEndings(t *testing.T) {
 	}{
 		"false / gives status 500": {problem: PageProblem{Finding: "/ gives status 500"}},
 		"true / gives status 503":  {problem: PageProblem{Finding: "/ gives status 503", MayBeAPI: true}, is503: true},
+		"false / is down (unavailable) (never served)": {
+			problem: PageProblem{Finding: "/ is down", HasNeverServed: true, IsUnavailable: true}, is503: true,
+		},
 		"true / gives status 503 (never served)": {
 			problem: PageProblem{Finding: "/ gives status 503", MayBeAPI: true, HasNeverServed: true}, is503: true,
 		},

@@ -82,7 +82,12 @@ func (s SiteCheck) Conclude(
 			result.Warnings = append(result.Warnings, f.describeExcuse(program))
 		case rollout.SiteFails:
 			result.Failures = append(result.Failures, f.describeFailure(program))
-			problem := settings.PageProblem{Finding: f.String(), MayBeAPI: f.MayBeAPI(), HasNeverServed: f.HasNeverServed()}
+			problem := settings.PageProblem{
+				Finding:        f.String(),
+				MayBeAPI:       f.MayBeAPI(),
+				HasNeverServed: f.HasNeverServed(),
+				IsUnavailable:  f.worst().Status == 503,
+			}
 			change.Records = append(change.Records, problem.Record(program.Group, program.Process))
 		}
 	}
