@@ -21,11 +21,11 @@ type Hider struct {
 }
 
 // NewHider returns a Hider for values. It ignores the white space around each value, and also masks the longer lines
-// of a value on their own, because output is often handled line by line. It leaves the given names whole,
-// even if a value occurs in them.
+// of a value on their own, because output is often handled line by line, and the password of a URL on its own. It
+// leaves the given names whole, even if a value occurs in them.
 func NewHider(values []String, names ...string) Hider {
 	var texts []string
-	for _, value := range values {
+	for _, value := range WithEmbeddedPasswords(values) {
 		if text := strings.TrimSpace(value.Reveal()); isMaskable(text) {
 			texts = append(texts, text)
 		}
@@ -53,7 +53,7 @@ func NewHider(values []String, names ...string) Hider {
 		if kept[text] {
 			pairs = append(pairs, text, text)
 		} else {
-			pairs = append(pairs, text, Mask)
+			pairs = append(pairs, text, maskFor(text))
 		}
 	}
 	return Hider{replacer: strings.NewReplacer(pairs...)}

@@ -2,6 +2,7 @@ package secret
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -19,11 +20,23 @@ var (
 
 // IsPasswordName reports whether a variable or a flag with this name almost certainly holds a password, as DB_PASSWORD
 // and --api-key do, and PASSWORD_FILE does not. It suits warnings, where a false alarm is a nuisance.
-func IsPasswordName(name string) bool { return passwordName().MatchString(name) }
+func IsPasswordName(name string) bool { return hasSecretStem(name) && passwordName().MatchString(name) }
 
 // IsSuspectName reports whether a variable with this name may hold a secret. It accepts more names than
 // [IsPasswordName] and suits masking, where a miss is a leak.
-func IsSuspectName(name string) bool { return IsPasswordName(name) || suspectName().MatchString(name) }
+func IsSuspectName(name string) bool {
+	return hasSecretStem(name) && (passwordName().MatchString(name) || suspectName().MatchString(name))
+}
+
+// secretStems has a part of each name that passwordName or suspectName matches.
+var secretStems = []string{"PASS", "PW", "SECRET", "TOKEN", "KEY", "CREDENTIAL"}
+
+// hasSecretStem reports whether text may contain such a name. It is much faster than the regular expressions, which
+// matters when the environments of all processes are searched before an upgrade in place.
+func hasSecretStem(text string) bool {
+	text = strings.ToUpper(text)
+	return slices.ContainsFunc(secretStems, func(stem string) bool { return strings.Contains(text, stem) })
+}
 
 // HasURLPassword reports whether text contains a URL with a password.
 func HasURLPassword(text string) bool {

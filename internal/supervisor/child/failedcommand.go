@@ -42,7 +42,7 @@ func (c *checkCommand) spawnWithOutput(
 		return nil, err
 	}
 	var mu sync.Mutex // mu guards child.
-	output := &tail{Secrets: secretsIn(&cmd, c.spec)}
+	output := new(newTail(&cmd, c.spec))
 	read := func(isLast bool) {
 		mu.Lock()
 		defer mu.Unlock()

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
@@ -205,6 +208,27 @@ func (s *Saved) descriptors() (fds []int) {
 	return slices.DeleteFunc(fds, func(fd int) bool { return fd < 0 })
 }
 
+// recoverEnvironment lets the tail mask the passwords of a child whose previous daemon has not handed them over, because
+// it has crashed or its release is older than 0.7.
+func (a *Actor) recoverEnvironment(saved *Saved) {
+	spec := a.cfg.Spec
+	a.tail.environment = buildEnvironment(a.cfg.Env, spec, nil, nil)
+	_, isReal := a.cfg.Spawner.(*System)
+	if !isReal || len(spec.EnvFiles) == 0 || saved.Child == nil || saved.Child.PID == 0 {
+		return
+	}
+	// The files may have changed since the start, so the values come from the child. That read can block.
+	path := fmt.Sprintf("/proc/%d/environ", saved.Child.PID)
+	go func() {
+		text, _ := os.ReadFile(path) // After an error, only the configured passwords are masked.
+		passwords := secret.FindPasswords(strings.Split(string(text), "\x00"))
+		a.mailbox.post(func() error {
+			a.tail.Secrets = append(a.tail.Secrets, passwords...)
+			return nil
+		})
+	}()
+}
+
 // restore loads the state of a frozen actor. It runs before Begin.
 func (a *Actor) restore(saved *Saved) error {
 	spec := a.cfg.Spec
@@ -218,6 +242,7 @@ func (a *Actor) restore(saved *Saved) error {
 	if saved.Tail != nil {
 		a.tail = saved.Tail.restore()
 	}
+	a.recoverEnvironment(saved)
 	if saved.Child != nil {
 		// No stream is discarded. The child blocks unless the pipes from its earlier configuration are read.
 		var discard [3]bool

@@ -108,7 +108,7 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 		}
 		s := newHookSession(a, spec, to, cmd.Discard)
 		if run.Hook == process.PreStart {
-			h.lastOutput.Secrets = secretsIn(&cmd, spec)
+			h.lastOutput = newTail(&cmd, spec)
 			for _, out := range s.outputs {
 				if out != nil {
 					out.hookTail = &h.lastOutput

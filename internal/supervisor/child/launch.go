@@ -264,7 +264,7 @@ func (a *Actor) installLaunch(l *launch) process.Event {
 	}
 	a.logs = l.logs
 	a.session = l.session
-	a.tail.Secrets = secretsIn(l.cmd, l.spec)
+	a.tail = newTail(l.cmd, l.spec)
 	a.sharedSession.Store(l.session)
 	a.mailbox.wake() // The child may have written output already.
 	a.amendStarting(func(info *process.Info) {

@@ -45,7 +45,8 @@ type Once struct {
 	IsBackground bool
 	// Output, if not nil, receives stdout and stderr as they arrive. It must not retain data.
 	Output func(data []byte)
-	// Secrets lists values to mask in the output and in the error. If there are any, Output receives whole lines.
+	// Secrets lists values to mask in the output and in the error, beside the passwords in the environment. If there
+	// is anything to mask, Output receives whole lines.
 	Secrets []secret.String
 
 	// InApp sets app, and LendRights sets sandbox and isProtected.
@@ -93,7 +94,7 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	if err := o.completeCommand(&cmd); err != nil {
 		return err
 	}
-	output := newOutputMasker(o.Secrets, func(data []byte) {
+	output := newOutputMasker(slices.Concat(o.Secrets, secret.FindPasswords(cmd.Env)), func(data []byte) {
 		if o.Output != nil {
 			o.Output(data)
 		}

@@ -135,7 +135,8 @@ func (a *Actor) installParallel(l *launch) process.Event {
 		return process.ParallelSpawned{Failure: l.failure}
 	}
 	a.parallel.add(&parallelRun{session: l.session})
-	for _, value := range secretsIn(l.cmd, l.spec) {
+	added := newTail(l.cmd, l.spec) // All runs share one tail.
+	for _, value := range added.findMaskedValues() {
 		if !slices.Contains(a.tail.Secrets, value) {
 			a.tail.Secrets = append(a.tail.Secrets, value)
 		}

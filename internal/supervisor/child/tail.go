@@ -32,6 +32,9 @@ type tail struct {
 	Open [3][]byte
 	// Secrets are the secret values that the child has got. The method lines masks them.
 	Secrets []secret.String
+	// environment is the environment with which the child was started. It is searched for passwords only when the
+	// lines are needed, so that a start does not pay for the search. Its elements must not be modified.
+	environment []string
 	// heading is the line that preceded the stack frames at the beginning of Text, if there are any.
 	heading []byte
 }
@@ -47,7 +50,7 @@ type SavedTail struct {
 // save returns the state of the tail for an in-place upgrade.
 func (t *tail) save() *SavedTail {
 	saved := &SavedTail{Text: t.Text, Open: t.Open}
-	for _, value := range t.Secrets {
+	for _, value := range t.findMaskedValues() {
 		saved.Secrets = append(saved.Secrets, value.Reveal())
 	}
 	return saved
@@ -60,6 +63,16 @@ func (s *SavedTail) restore() tail {
 		t.Secrets = append(t.Secrets, secret.String(value))
 	}
 	return t
+}
+
+// newTail returns an empty tail for the output of a command.
+func newTail(cmd *Command, spec *process.Spec) tail {
+	return tail{Secrets: secretsIn(cmd, spec), environment: cmd.Env}
+}
+
+// findMaskedValues returns the child's secrets, and the passwords in its environment.
+func (t *tail) findMaskedValues() []secret.String {
+	return secret.WithEmbeddedPasswords(slices.Concat(t.Secrets, secret.FindPasswords(t.environment)))
 }
 
 // secretsIn returns the values in the environment of a child that come from secret_env or are secrets of its app.
@@ -216,7 +229,7 @@ func lastLines(text []byte, maxLines, size int) []byte {
 	return text[from:]
 }
 
-// lines returns the retained lines, with incomplete lines last. It masks the secrets.
+// lines returns the retained lines, with incomplete lines last. It masks secrets and passwords.
 func (t *tail) lines() []string {
 	all := tail{Text: bytes.Clone(t.Text), heading: bytes.Clone(t.heading)}
 	for _, line := range t.Open {
@@ -225,22 +238,26 @@ func (t *tail) lines() []string {
 		}
 	}
 	lines := []string{}
-	hider := secret.NewHider(t.Secrets)
+	if len(all.Text) == 0 {
+		return lines
+	}
+	values := t.findMaskedValues()
+	hider := secret.NewHider(values)
 	for line := range bytes.Lines(all.retainedText()) {
-		lines = append(lines, hider.Hide(t.maskTruncatedSecret(string(line[:len(line)-1]))))
+		lines = append(lines, hider.Hide(maskTruncatedSecret(string(line[:len(line)-1]), values)))
 	}
 	return lines
 }
 
 // maskTruncatedSecret masks the beginning of a secret at the end of a truncated line, where a Hider cannot match it.
-func (t *tail) maskTruncatedSecret(line string) string {
+func maskTruncatedSecret(line string, values []secret.String) string {
 	const minLength = 4 // Shorter matches are mostly coincidences.
 	text, isTruncated := strings.CutSuffix(line, "…")
 	if !isTruncated {
 		return line
 	}
 	end := len(text)
-	for _, value := range t.Secrets {
+	for _, value := range values {
 		for part := range strings.Lines(value.Reveal()) {
 			for i := max(0, len(text)-len(part)); i < end && i <= len(text)-minLength; i++ {
 				if strings.HasPrefix(part, text[i:]) {

@@ -139,3 +139,19 @@ func TestTailMasksSecrets(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// TestTailMasksPasswords checks that the passwords in a child's environment are masked, also at the end of a truncated
+// line, and after upgrades in place.
+func TestTailMasksPasswords(t *testing.T) {
+	cmd := &Command{Env: []string{"DB_PASSWORD=shop", "SMTP_PASSWORD=Zr4-hN8w", "URL=pg://shop:kq7-Vt2x@db/shop"}}
+	output := newTail(cmd, &process.Spec{})
+	filler := strings.Repeat("x", tailLineBytes-len("Zr4-h"))
+	output.consume(Stderr, []byte("/srv/shop Zr4-hN8w pg://shop:kq7-Vt2x@db:5432\n"+filler+"Zr4-hN8w\n"))
+	want := []string{"/srv/shop *** pg://shop:***@db:5432", filler + "***…"}
+	for upgrades := range 3 {
+		if got := output.lines(); !slices.Equal(got, want) {
+			t.Errorf("after %d upgrades: got %q, want %q", upgrades, got, want)
+		}
+		output = output.save().restore()
+	}
+}
