@@ -91,8 +91,7 @@ func (c *Core) evaluateFormula(a *application) {
 	}
 	ok, err := a.rules.Formula.Eval(names, func(name string) bool {
 		p := a.find(name)
-		return p.displayState().IsRunning() || p.displayState() == process.Exited && p.expected ||
-			p.displayState() == process.Stopped && c.isDone(p)
+		return p.displayState().IsRunning() || isFinishedState(p.displayState(), p.expected, c.isDone(p))
 	})
 	text := ""
 	if err != nil {

@@ -27,6 +27,25 @@ func (c *Core) isDone(p *proc) bool {
 	return wasForgotten || c.hasDoneRecord(p)
 }
 
+// isFinishedState reports whether a process in the displayed state is down because it has succeeded. A STOPPED process
+// has finished only if the cluster remembers its success. This is the only definition of "has finished" for status
+// output; code outside the Core calls [ProcessView.HasFinished].
+func isFinishedState(shown process.State, isExpected, hasSucceeded bool) bool {
+	return (shown == process.Exited && isExpected) || (shown == process.Stopped && hasSucceeded)
+}
+
+// hasSucceeded reports whether the last run of the process has ended with an expected exit. For a wait_exit program,
+// that also holds after its node has forgotten the run.
+func (p *ProcessView) hasSucceeded() bool {
+	return p.isDone || (p.State == process.Exited && p.Expected)
+}
+
+// HasFinished reports whether the process is down because it has succeeded. It returns false after a later start, after
+// a stop by a user, and after a start that the cluster has given up.
+func (p *ProcessView) HasFinished() bool {
+	return isFinishedState(p.Shown, p.Expected, p.hasSucceeded()) && !p.StoppedByUser
+}
+
 func (c *Core) hasDoneRecord(p *proc) bool {
 	return slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
 }

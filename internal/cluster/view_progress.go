@@ -71,17 +71,6 @@ func (p *ProcessView) isChangingState() bool {
 	return p.Rules.Required && (isStarting || isRunningStep || p.State == process.Backoff)
 }
 
-// hasSucceeded reports whether the last run of the process has ended with an expected exit. For a wait_exit program,
-// that also holds after its node has forgotten the run.
-func (p *ProcessView) hasSucceeded() bool { return p.isDone || p.State == process.Exited && p.Expected }
-
-// HasFinished reports whether the process is down because it has succeeded. It returns false after a later start, after
-// a stop by a user, and after a start that the cluster has given up.
-func (p *ProcessView) HasFinished() bool {
-	isDownWithoutFailure := p.Shown == process.Stopped || p.Shown == process.Exited && p.Expected
-	return p.hasSucceeded() && isDownWithoutFailure && !p.StoppedByUser
-}
-
 // describeFailure says why a process is neither ready nor finished. The status is SequenceHalted if the process has not
 // been started.
 func (v *View) describeFailure(p *ProcessView) SequenceOutcome {

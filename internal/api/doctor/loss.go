@@ -105,6 +105,8 @@ func findFateOfCopy(v *cluster.View, p *cluster.ProcessView, at cluster.ProcessA
 	switch {
 	case info.Job, p.IsManualTask:
 		return fateInterrupted
+	case p.HasFinished() && !p.IsReplica: // The replica of a service is needed even after an expected exit.
+		return fateUnneeded
 	case n == nil || !slices.Contains(p.Running, at.Identifier):
 		return fateDown
 	case n.State != cluster.InstanceRunning:

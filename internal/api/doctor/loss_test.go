@@ -45,11 +45,16 @@ func lossView(held ...string) *cluster.View {
 		"down":     {State: process.Stopped},
 		"stopped":  {State: process.Stopped},
 		"job":      {State: process.Stopped, Job: true},
+		"finished": {State: process.Exited, Expected: true},
+		"failed":   {State: process.Exited},
 	} {
 		p := &cluster.ProcessView{
 			Namespec:      process.Namespec{Group: "a", Process: name},
 			Infos:         []cluster.ProcessAt{{Identifier: "n0", Info: info}},
 			StoppedByUser: name == "stopped",
+			State:         info.State,
+			Shown:         info.State,
+			Expected:      info.Expected,
 		}
 		if info.State.IsRunning() {
 			p.Running = []string{"n0"}
@@ -79,6 +84,8 @@ func TestLoss(t *testing.T) {
 		{held: []string{"sick"}, want: "n1 is lost; its process is unhealthy (a:sick)"},
 		{held: []string{"job"}, want: "n1 is lost; its process was interrupted (a:job)"},
 		{held: []string{"web_0"}, want: "n1 is lost; its process is down (a:web_0)"},
+		{held: []string{"failed"}, want: "n1 is lost; its process is down (a:failed)"},
+		{held: []string{"finished"}, want: "n1 is lost; its process is no longer needed", isSafe: true},
 		{held: []string{"stopped removed"}, want: "n1 is lost; its 2 processes are no longer needed", isSafe: true},
 		{
 			held: []string{"up starting down backoff"},

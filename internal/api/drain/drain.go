@@ -343,6 +343,8 @@ func (d *drainer) locateMoved(ctx context.Context, t topology.Target, names []st
 			} else {
 				change.Node = nick(change.Node)
 			}
+		case p.Rules.WaitExit && p.HasFinished():
+			continue // The step has succeeded, so it need not run anywhere.
 		case p.StoppedByUser:
 			continue // A user has stopped it since the drain began.
 		default:

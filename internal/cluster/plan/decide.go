@@ -87,6 +87,9 @@ func visitApplications(c *Cluster, queues map[string]queueHead, visit func(*scop
 	}
 }
 
+// HasDoneItsWork reports whether the process has succeeded as a step, or its desired state says that it has finished.
+func (p *Process) HasDoneItsWork() bool { return p.IsDone || p.Want == WantFinished }
+
 // AtRest returns the verdict for a process that has no ticket, as far as it follows from that process alone.
 func AtRest(p *Process) Verdict {
 	v := Verdict{Process: p, Act: Keep, Reason: Untriggered}
@@ -95,7 +98,7 @@ func AtRest(p *Process) Verdict {
 		v.Reason = Running
 	case p.isStoppedByUser():
 		v.Reason = StoppedByUser
-	case p.IsDone || p.Want == WantFinished:
+	case p.HasDoneItsWork():
 		v.Reason = Finished
 	case p.IsDisabled:
 		v.Reason = Disabled

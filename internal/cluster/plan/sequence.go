@@ -43,7 +43,7 @@ func (b *predecessors) add(s *scope, e *entry) {
 		}
 		return
 	}
-	hasFinished := !e.isUp() && (e.IsDone && e.Want != WantDeferred || e.Want == WantFinished)
+	hasFinished := !e.isUp() && e.HasDoneItsWork() && e.Want != WantDeferred
 	isReady := hasFinished || e.Phase == PhaseRunning && !e.IsStep
 	resumesNow := e.ticket == nil && e.verdict.Act == Start
 	barsOnlyItsHost := e.isHostStep() && e.Phase == PhaseFailed
