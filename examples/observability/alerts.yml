@@ -1,4 +1,6 @@
 # Alerts for Supvisors. docs/reference/api/metrics.md explains the series; alerts_test.yml shows when each alert fires.
+#
+# Planned work is quiet: if users have shut down or drained a node, the alerts about its absence wait for another 600 seconds.
 groups:
   - name: processes
     rules:
@@ -109,15 +111,23 @@ groups:
           summary: '{{ $labels.instance }} does not reach a majority of the voters'
           description: It runs no job, exclusive replica or other process that needs a lease.
 
+      # Only the other nodes can report a planned shutdown, so the reboot of a single server has no grace period.
       - alert: SupvisorsNodeDown
-        expr: up{job="supvisors"} == 0
+        expr: >
+          up{job="supvisors"} == 0
+          unless on (job, instance) (
+            last_over_time(supvisors_node_info[15m])
+            and on (job, identifier) time() - supvisors_instance_shutdown_time_seconds < 600
+          )
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: The node {{ $labels.instance }} does not answer
 
       - alert: SupvisorsNodeLost
-        expr: count by (job, identifier) (supvisors_instance_state != 3) > 0
+        expr: >
+          count by (job, identifier) (supvisors_instance_state != 3) > 0
+          unless on (job, identifier) time() - supvisors_instance_shutdown_time_seconds < 600
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -65,6 +65,41 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 1m, exp_samples: []}
       - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="SupvisorsNodeLost"}', value: 1}]}
+  - name: a planned reboot of five minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="supvisors", instance="c"}', values: '1 0x4 1x9'}
+      - {series: 'supvisors_node_info{job="supvisors", instance="c", identifier="h3"}', values: '1 stale _x4 1x9'}
+      - {series: 'supvisors_instance_state{job="supvisors", instance="a", identifier="h3"}', values: '3 0x4 1 3x8'}
+      - {series: 'supvisors_instance_shutdown_time_seconds{job="supvisors", instance="a", identifier="h3"}', values: '_ 30x4 stale'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[15m])', eval_time: 15m, exp_samples: []}
+  - name: a node that does not return from a planned shutdown
+    interval: 1m
+    input_series:
+      - {series: 'up{job="supvisors", instance="c"}', values: '1 0x20'}
+      - {series: 'supvisors_node_info{job="supvisors", instance="c", identifier="h3"}', values: '1 stale'}
+      - {series: 'supvisors_instance_state{job="supvisors", instance="a", identifier="h3"}', values: '3 0x20'}
+      - {series: 'supvisors_instance_shutdown_time_seconds{job="supvisors", instance="a", identifier="h3"}', values: '_ 30x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 11m, exp_samples: []}
+      - expr: *firing
+        eval_time: 12m
+        exp_samples: &absent
+          - {labels: '{alertname="SupvisorsNodeDown"}', value: 1}
+          - {labels: '{alertname="SupvisorsNodeLost"}', value: 1}
+  - name: a node that is killed during the planned reboot of another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="supvisors", instance="b"}', values: '1 0x5'}
+      - {series: 'up{job="supvisors", instance="c"}', values: '1 0x5'}
+      - {series: 'supvisors_node_info{job="supvisors", instance="b", identifier="h2"}', values: '1 stale'}
+      - {series: 'supvisors_node_info{job="supvisors", instance="c", identifier="h3"}', values: '1 stale'}
+      - {series: 'supvisors_instance_state{job="supvisors", instance="a", identifier="h2"}', values: '3 0x5'}
+      - {series: 'supvisors_instance_state{job="supvisors", instance="a", identifier="h3"}', values: '3 0x5'}
+      - {series: 'supvisors_instance_shutdown_time_seconds{job="supvisors", instance="a", identifier="h3"}', values: '_ 30x5'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m, exp_samples: *absent}
   - name: a node without a Master, and one with
     interval: 1m
     input_series:

@@ -23,16 +23,30 @@ func (s sink) cluster(v *cluster.View) {
 	for _, i := range v.Instances {
 		in[i.State]++
 		s.put(instanceInfo, 1, i.Identifier, i.Nick)
+		if !expectsNode(v, i) {
+			continue
+		}
 		s.put(instanceState, float64(i.State), i.Identifier)
 		s.flag(instanceMaster, i.Identifier == self.Modes.Master, i.Identifier)
 		s.put(instanceLoad, float64(i.Load)/percent, i.Identifier)
-		if !i.TickAt.IsZero() {
-			s.put(instanceTick, seconds(i.TickAt), i.Identifier)
+		if i.TickAt.IsZero() {
+			continue
+		}
+		s.put(instanceTick, seconds(i.TickAt), i.Identifier)
+		if i.DownReason.IsPlanned() {
+			s.put(instanceShutdown, seconds(i.TickAt), i.Identifier)
 		}
 	}
 	for state := cluster.InstanceStopped; state <= cluster.InstanceIsolated; state++ {
 		s.put(instances, float64(in[state]), state.String())
 	}
+}
+
+// expectsNode reports whether this node and node i belong to the same cluster. Otherwise the state of node i is not
+// exported, because alerting rules take every state but RUNNING for a failure.
+func expectsNode(v *cluster.View, i *cluster.InstanceView) bool {
+	hasRetired := i.DownReason.Kind == cluster.WasRevoked || !i.Availability.IsMember()
+	return v.Self.Availability.IsMember() && !hasRetired
 }
 
 func (s sink) applications(v *cluster.View) {
@@ -68,7 +82,7 @@ func (s sink) health(v *cluster.View, h node.Health) {
 		members[m.Name] = m
 	}
 	for _, i := range v.Instances {
-		if i == v.Self {
+		if i == v.Self || !expectsNode(v, i) {
 			continue
 		}
 		known[i.Identifier] = true

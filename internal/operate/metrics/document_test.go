@@ -43,7 +43,7 @@ func documented(t *testing.T) map[string]family {
 // exposed returns the metric families of a node that has samples of every kind.
 func exposed(t *testing.T) map[string]family {
 	t.Helper()
-	m := newMetrics(everything, silent())
+	m := newMetrics(duringReboot, silent())
 	m.ObserveRPC("xmlrpc", "supervisor.getState", time.Millisecond, 1)
 	gathered, err := m.Gather()
 	if err != nil {

@@ -61,6 +61,7 @@ const (
 	instanceMaster
 	instanceLoad
 	instanceTick
+	instanceShutdown
 	memberUp
 	streamUp
 	streamLag

@@ -353,6 +353,13 @@ var table = [families]definition{
 		labels: ofInstance,
 		help:   "Unix time of the last tick received from the node; nodes send a tick every 5 seconds.",
 	},
+	instanceShutdown: {
+		name:   "supvisors_instance_shutdown_time_seconds",
+		kind:   gauge,
+		labels: ofInstance,
+		help: "Unix time at which a user shut down or restarted the node, by a command or a signal; " +
+			"present only until the node returns or counts as lost.",
+	},
 	memberUp: {
 		name:   "supvisors_gossip_member_up",
 		kind:   gauge,
