@@ -38,9 +38,20 @@ func (h *host) requestCertificate(token certs.Token, attempt string) (enroll.Adm
 	case errors.Is(err, enroll.ErrUnanswered):
 		return admission, fmt.Errorf("%w; run the same command again, with the same token", err)
 	case err != nil:
-		return admission, errors.Join(err, discard())
+		return admission, errors.Join(h.locateName(err), discard())
 	}
 	return admission, nil
+}
+
+// locateName adds the line that sets the host's name to a refusal of that name. On a cloned host, an earlier join has
+// written that line, often to a file that the user has never opened.
+func (h *host) locateName(err error) error {
+	_, isConflict := errors.AsType[enroll.ConflictError](err)
+	value, isSet := h.cfg.Document().Lookup(daemonSection, "identifier")
+	if !isConflict || !isSet {
+		return err
+	}
+	return fmt.Errorf("%w\n%s sets identifier = %s", err, value.Pos, value.Text)
 }
 
 // reserveKey returns the key that an earlier run of the same command has stored, or else stores a new one. discard

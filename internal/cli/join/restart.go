@@ -222,3 +222,14 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	}
 	return nil
 }
+
+// hasNewNick reports whether the cluster of the running daemon lacks the nick with which this host joins. The daemon of a
+// clone that has just been renamed may still take part under the names of its original.
+func (h *host) hasNewNick() bool {
+	type node struct {
+		Nick string `xmlrpc:"nick_identifier"`
+	}
+	var nodes []node
+	err := call(context.Background(), h.next, "supvisors.get_all_instances_info", &nodes)
+	return err == nil && !slices.Contains(nodes, node{Nick: h.newcomer.Nick})
+}

@@ -116,7 +116,7 @@ func (c *command) join(text string) error {
 	}
 	const nodes = 2 // This node and another one must hear each other.
 	isEnrolled := isSameCluster && !hasMissedRotation && h.edit == nil
-	if c.restart && isEnrolled && h.checkInCluster(context.Background(), nodes) == nil {
+	if c.restart && isEnrolled && h.checkInCluster(context.Background(), nodes) == nil && !h.hasNewNick() {
 		fmt.Fprintf(c.out, "%s is a node of the cluster already: nothing was changed.\n", h.newcomer.Nick)
 		return h.clearPending()
 	}

@@ -14,7 +14,7 @@ type CopyError struct{ Of certs.Member }
 
 func (e *CopyError) Error() string {
 	return fmt.Sprintf("this host is a copy of %s at %s, which is running: to make it a node of its own, "+
-		"run supvisors join here with a new token, then restart the daemon",
+		"give it its own identifier= in [supervisord], run supvisors join here with a new token, then restart the daemon",
 		e.Of.Nick, e.Of.Address)
 }
 

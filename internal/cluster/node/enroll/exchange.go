@@ -78,7 +78,11 @@ func postThrough(ctx context.Context, transport http.RoundTripper, address, path
 	case resp.StatusCode == http.StatusGone:
 		return nil, certs.ErrRevoked
 	case resp.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s answers: %.4000s", address, strings.TrimSpace(string(response)))
+		refusal := fmt.Errorf("%s answers: %.4000s", address, strings.TrimSpace(string(response)))
+		if resp.StatusCode == http.StatusConflict {
+			return nil, ConflictError{error: refusal}
+		}
+		return nil, refusal
 	}
 	return response, nil
 }

@@ -166,6 +166,8 @@ func (m *Manager) JoinHandler() http.Handler {
 			warnings.Warn(m.log, "join request refused", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
 			if errors.Is(err, errMayDeleteApps) {
 				interruptJoin(w, r)
+			} else if _, isConflict := errors.AsType[ConflictError](err); isConflict {
+				http.Error(w, err.Error(), http.StatusConflict)
 			} else {
 				http.Error(w, err.Error(), http.StatusForbidden)
 			}
@@ -253,7 +255,7 @@ func (m *Manager) admit(r *http.Request, j joinRequest, body joinBody) (a joinRe
 		return a, err
 	}
 	if err := m.checkNames(ctx, member); err != nil {
-		return a, err
+		return a, ConflictError{error: err}
 	}
 	if err := m.withUnrevoked(j.Token, func(t certs.Tokens) error { return t.Use(j.Token, key, time.Now()) }); err != nil {
 		return a, err

@@ -29,24 +29,31 @@ func (m *Manager) checkNames(ctx context.Context, newcomer certs.Member) error {
 			// directly. No probe is needed if the newcomer has that node's address, because it can then only
 			// replace itself.
 			if isRunning || known.Address != newcomer.Address && m.respondsWithKey(ctx, known.Address, key) {
-				return fmt.Errorf("%s runs and has the identifier %s: %s; to replace it, stop it or revoke it first",
+				return fmt.Errorf("%s runs and has the identifier %s: %s; to replace that node instead, "+
+					"stop it or revoke it first",
 					known.Nick, known.Identifier, identifierHint)
 			}
 		case known.Nick == newcomer.Nick && isRunning:
 			return fmt.Errorf("the cluster has a node %s already, %s, which is running: %s",
 				known.Nick, known.Identifier, nickHint)
 		case known.Nick == newcomer.Nick:
-			return fmt.Errorf("the cluster has a node %s already, %s: %s, or revoke that one",
+			return fmt.Errorf("the cluster has a node %s already, %s: %s, or revoke that node if it is gone for good",
 				known.Nick, known.Identifier, nickHint)
 		}
 	}
 	return nil
 }
 
+// The flags of join never override a file, and the files of a cloned host set both its name and its port.
 const (
-	identifierHint = "a new node needs another host name, or another port in [inet_http_server] (--port), and its own --name"
-	nickHint       = "give this one another identifier= in [supervisord], or choose its name with --name"
+	identifierHint = "a new node needs another host name or another port= in [inet_http_server], and another identifier= " +
+		"in [supervisord] (--port and --name work only if no file sets these options)"
+	nickHint = "give this host another identifier= in [supervisord] (--name works only if no file sets that option)"
 )
+
+// A ConflictError is a refusal that travels with the HTTP status 409. From [Join], it means that another node has the
+// nick or the identifier of this host. Releases up to 0.6 refuse such a join with a plain error.
+type ConflictError struct{ error }
 
 // respondsWithKey reports whether the node with the given key accepts a connection at address.
 func (m *Manager) respondsWithKey(ctx context.Context, address, key string) bool {
