@@ -107,10 +107,16 @@ func (in *incident) describeReplicas(p *Problem) {
 }
 
 // adviseMove adds the options that move a flapping replica off its node, if another node could take the replica.
+// A program that recycles itself gets no such advice: restart_limit counts its expected exits too, and would make it
+// FATAL on every node.
 func (in *incident) adviseMove(p *Problem) {
 	first := in.findings[0]
 	r := in.findReplica(first.Name, first.At)
 	if first.Check != Flapping || p.IsLeaseLost || r == nil || !r.WouldMoveIfFatal {
+		return
+	}
+	hasRecycled := func(r cluster.ReplicaView) bool { return r.Info != nil && r.Info.Restarts > r.Info.Repairs }
+	if slices.ContainsFunc(in.program.Replicas, hasRecycled) {
 		return
 	}
 	p.Hint += "; if its host may be at fault, set restart_limit=3/600 so that it moves to another node, " +
