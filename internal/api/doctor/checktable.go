@@ -364,13 +364,14 @@ var checkTable = []struct {
 			Check: Log,
 			Meaning: "A log cannot be written, or was removed. A program's next output recreates its log; the warning " +
 				"then lasts for an hour, or until `clear` or the next start.",
-			Remedy: "Free some space, correct the permissions, or choose another path.",
+			Remedy: "Free some space, correct the permissions or a read-only mount, or choose another path.",
 		},
 		{
 			Check: Kernel,
 			Meaning: "The kernel, a sandbox or a system call filter refuses a feature: subreaper, `clone`, `/proc`, " +
-				"`memfd_create` or inotify, and in a cluster timerfd or netlink.",
-			Remedy: "Allow the feature, unless you do not need the functionality that the problem names.",
+				"`memfd_create` or inotify, and in a cluster timerfd or netlink. Or a limit of inotify keeps " +
+				"`restart_on_change` from working.",
+			Remedy: "Allow the feature or raise the limit, unless you do not need the functionality that the problem names.",
 		},
 		{
 			Check: Changed,

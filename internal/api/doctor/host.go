@@ -37,6 +37,8 @@ type space struct {
 	inodes, freeInodes uint64
 	// missing is true if the queried path does not exist.
 	missing bool
+	// isReadOnly is true if the path is on a read-only mount.
+	isReadOnly bool
 	// mountPoint is set only if the file system lacks room.
 	mountPoint string
 }
@@ -161,6 +163,7 @@ func (s *space) shortage() (severity Severity, state string) {
 	isLow := float64(s.free) < lowShare*float64(s.size)
 	switch {
 	case s.size == 0: // No disk backs the path.
+	case s.isReadOnly: // An image such as squashfs has no free blocks, but removing files is no remedy.
 	case s.inodes > 0 && s.freeInodes == 0:
 		return Error, "has no free inodes left"
 	case isLow && s.free < fullBytes:
@@ -208,6 +211,7 @@ func statSpace(path string) (space, error) {
 		inodes:     all.Files,
 		freeInodes: all.Ffree,
 		missing:    missing,
+		isReadOnly: all.Flags&unix.ST_RDONLY != 0,
 	}
 	if severity, _ := s.shortage(); severity != "" {
 		s.mountPoint = findMountPoint(path, s.device)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -23,8 +24,7 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 				Name:     name,
 				Check:    Log,
 				Problem:  "its output is lost: " + p.Counts.Logs[t].Lost,
-				Hint: "free some disk space, let the user of supervisord write there, " +
-					"or choose another stdout_logfile or stderr_logfile",
+				Hint:     disk.Remedy(p.Counts.Logs[t].Lost) + ", or choose another stdout_logfile or stderr_logfile",
 				App:      p.Info.Group,
 				Instance: "lost",
 				CausedBy: []Resource{Resource(secret.RedactIndented(file))},

@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
 
@@ -263,7 +264,7 @@ func (t *draftOrder) checkDataNode(v *cluster.View, p sticky.Placement) error {
 		return failedFault("%v", errDataBusy)
 	case slices.Contains(t.Sick, node):
 		return refuse("which cannot take the version ("+strings.Join(t.skipReasons.lines(), "; ")+")",
-			"free some space, or "+move)
+			disk.Remedy(t.skipReasons.of(node))+", or "+move)
 	case p.State == sticky.Lost && takesPart:
 		return refuse("which runs, but has lost that data", "put the data back. "+ops.AdviseLastResort(name))
 	case !takesPart:

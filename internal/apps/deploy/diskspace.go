@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
 // This file detects disks that cannot be written, and lets a node keep working with such a disk.
@@ -100,7 +102,7 @@ func (s *spool) Write(p []byte) (int, error) {
 	}
 	switch {
 	case isDiskError(err) && isTooLarge:
-		return 0, fmt.Errorf("%w; free some disk space, or deploy through another node", err)
+		return 0, fmt.Errorf("%w; %s, or deploy through another node", err, disk.Remedy(err.Error()))
 	case isDiskError(err) && s.diskErr == nil:
 		if err := s.moveToMemory(err); err != nil {
 			return 0, err

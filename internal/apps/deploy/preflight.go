@@ -267,6 +267,16 @@ func (r *nodeMessages) add(node string, texts ...string) {
 	}
 }
 
+// of returns the first message about a node, or "".
+func (r *nodeMessages) of(node string) string {
+	for _, text := range r.texts {
+		if slices.Contains(r.nodes[text], node) {
+			return text
+		}
+	}
+	return ""
+}
+
 func (r *nodeMessages) lines() (lines []string) {
 	for _, text := range r.texts {
 		lines = append(lines, strings.Join(r.nodes[text], ", ")+": "+text)

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -93,10 +94,10 @@ func (t *draftOrder) leaveOutSick(v *cluster.View, master string, o methods.Roll
 		switch reason := t.preflights[node].DiskError; {
 		case reason == "":
 		case !isApp && !o.WithoutMissing && !t.isIdle(v, programs, node):
-			t.errors.add(node, reason+"; free some disk space, or leave the node out with --without-missing")
+			t.errors.add(node, reason+"; "+disk.Remedy(reason)+", or leave the node out with --without-missing")
 		case hasMaster && !ofMaster.KnowsSick && hasReplicas(programs, node):
 			// Such a Master would also stop the replicas that no other node can take.
-			t.errors.add(node, reason+"; free some disk space, drain the node, or upgrade the Master "+master)
+			t.errors.add(node, reason+"; "+disk.Remedy(reason)+", drain the node, or upgrade the Master "+master)
 		default:
 			t.leaveOut(node, reason)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
@@ -117,7 +118,8 @@ func (m *Part) runtimeProblems(ctx context.Context) []doctor.Problem {
 	deps := m.deps
 	processes := deps.Supervisor.Counted()
 	found := slices.Concat(doctor.Survivors(deps.Supervisor.Survivors()),
-		doctor.ReplacedFiles(processes, deps.State.Path("")), m.topology.kernelProblems(ctx, deps.Children))
+		doctor.ReplacedFiles(processes, deps.State.Path("")), m.topology.kernelProblems(ctx, deps.Children),
+		doctor.InotifyLimits(deps.Supervisor.UnwatchedProcesses()))
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
@@ -137,7 +139,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Log,
 			Problem:  "the log of supervisord cannot be written: " + err.Error(),
-			Hint:     "free some disk space, or change logfile= in [supervisord]",
+			Hint:     disk.Remedy(err.Error()) + ", or change logfile= in [supervisord]",
 			CausedBy: []doctor.Resource{doctor.Resource(deps.Config.Supervisord.Logfile)},
 		})
 	}
@@ -146,7 +148,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Disk,
 			Problem:  "cannot save the daemon's state: " + err.Error(),
-			Hint:     "free some disk space, or change state_dir= in [supervisord]",
+			Hint:     disk.Remedy(err.Error()) + ", or change state_dir= in [supervisord]",
 			Impact:   "changes may not survive a restart of the daemon",
 			Instance: "state",
 			CausedBy: []doctor.Resource{doctor.Resource(deps.State.Path(""))},

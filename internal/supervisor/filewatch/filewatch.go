@@ -1,6 +1,7 @@
 package filewatch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -122,6 +123,8 @@ type Task struct {
 	changed  func(path string)
 	// known is the result of the last scan. It is nil before the first scan.
 	known atomic.Pointer[Files]
+	// reachedLimit holds the Limit that has prevented a watch in the last attempt, or an empty one.
+	reachedLimit atomic.Value
 	// paths is guarded by Watcher.mu.
 	paths watchSet
 
@@ -196,6 +199,7 @@ func (w *Watcher) WatchSince(known Files, patterns []string, changed func(path s
 // baseline.
 func (t *Task) start() error {
 	if err := t.watcher.startNotifier(); err != nil {
+		t.reachedLimit.Store(findLimit(err))
 		return err
 	}
 	missing := t.updateWatches()
@@ -240,6 +244,7 @@ func (t *Task) updateWatches() (missing error) {
 	}
 	before := t.paths
 	t.paths = found
+	var limit Limit
 	for path := range t.paths {
 		if w.tasks[path] == nil {
 			w.tasks[path] = map[*Task]struct{}{}
@@ -250,12 +255,15 @@ func (t *Task) updateWatches() (missing error) {
 			if w.notify == nil {
 				continue
 			}
-			// Errors for the parent directory are ignored, because the daemon may lack permission to read it.
-			if err := w.notify.Add(folder); err != nil && folder == path && missing == nil {
+			err := w.notify.Add(folder)
+			limit = cmp.Or(limit, findLimit(err))
+			// Errors for the parent directory are not returned, because the daemon may lack permission to read it.
+			if err != nil && folder == path && missing == nil {
 				missing = fmt.Errorf("watch %s: %w", folder, err)
 			}
 		}
 	}
+	t.reachedLimit.Store(limit)
 	t.releaseWatches(before)
 	return missing
 }

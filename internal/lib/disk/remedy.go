@@ -1,0 +1,23 @@
+package disk
+
+import (
+	"strings"
+	"syscall"
+)
+
+// Remedy returns the advice for a failed write, as a clause in the imperative. It takes the text of the error, and
+// looks for the system's own words in it, because other nodes and earlier binaries pass on nothing else.
+func Remedy(failure string) string {
+	has := func(errno syscall.Errno) bool { return strings.Contains(failure, errno.Error()) }
+	switch {
+	case has(syscall.EROFS):
+		return "make the file system writable (dmesg shows whether disk errors have made it read-only)"
+	case has(syscall.ENOSPC), has(syscall.EDQUOT):
+		return "free some disk space"
+	case has(syscall.EACCES), has(syscall.EPERM):
+		return "let the user of supervisord write there"
+	case has(syscall.EIO):
+		return "check the disk for errors with dmesg"
+	}
+	return "remove the cause of that error"
+}
