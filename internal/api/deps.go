@@ -53,6 +53,10 @@ type Deps struct {
 	// daemon was started. Upgrade returns nil once the checks have passed and the upgrade will be attempted.
 	Upgrade func(ctx context.Context, path string) error
 
+	// UnsavedRequests returns the namespecs whose last start or stop could not be written to disk, and HasUnsavedTokens
+	// reports whether a change to the tokens could not. Neither blocks.
+	UnsavedRequests  func() []string
+	HasUnsavedTokens func() bool
 	// StateDir is the state folder, whose free space ops.host reports. It is "" if the daemon has none.
 	StateDir string `deps:"optional"`
 	// History is the log of past events.

@@ -145,6 +145,7 @@ type operations struct {
 	members        Members
 	owners         Owners
 	catchUp        func() string
+	unsaved        unsavedChanges
 	// table is the method table that contains these methods. It is used to call a method on the local node.
 	table *rpc.Table
 	meter stats.Meter
@@ -178,6 +179,7 @@ func newOperations(deps Deps) *operations {
 		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
+		unsaved:         unsavedChanges{requests: deps.UnsavedRequests, hasTokens: deps.HasUnsavedTokens},
 	}
 	o.nodes = &topology.Router{
 		Topology:  newTopology(deps),

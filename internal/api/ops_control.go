@@ -107,6 +107,7 @@ func (s *controlService) method(verb ops.Verb, doc string, more ...rpc.Param) rp
 			}
 			runner := NewRunner(s.call)
 			runner.ListsLastingStops = true
+			runner.WarnsOfUnsaved = true
 			if request.ID != "" {
 				var end func()
 				runner.Observe, end = s.progress.Track(request.ID)

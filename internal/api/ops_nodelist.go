@@ -30,13 +30,13 @@ func nodeListMethods(o *operations, stateDir string) []rpc.Method {
 			Doc:    "Return the version, the free memory and the free disk space of this node.",
 			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the values that are known", Type: ops.HostInfo{}},
-			Fn:     func(context.Context, rpc.Args) (any, error) { return measureHost(stateDir), nil },
+			Fn:     func(context.Context, rpc.Args) (any, error) { return o.measureHost(stateDir), nil },
 		},
 	}
 }
 
-func measureHost(stateDir string) ops.HostInfo {
-	info := ops.HostInfo{Version: build.Version, Commit: build.Commit()}
+func (o *operations) measureHost(stateDir string) ops.HostInfo {
+	info := ops.HostInfo{Version: build.Version, Commit: build.Commit(), HasUnsavedTokens: o.unsaved.hasTokens()}
 	if free, err := stats.MemoryFree(); err == nil {
 		info.FreeMemory = &free
 	}

@@ -29,6 +29,7 @@ func listMethods(deps Deps, o *operations) []rpc.Method {
 		ownerMethods(deps.Owners),
 		controlMethods(o),
 		nodeListMethods(o, deps.StateDir),
+		[]rpc.Method{o.unsavedMethod()},
 		configMethods(deps.Editor),
 		notifyMethods(deps.Receivers),
 		o.replicaMethods(),

@@ -44,7 +44,11 @@ func (o *operations) revokeCredential(ctx context.Context, a rpc.Args) (any, err
 		unconfirmed = o.members.RevokeJoinTokens(context.WithoutCancel(ctx), found.joinIDs)
 	}
 	if wantsReport, _ := a.Struct(1).Get("report"); wantsReport == true {
-		return found.report(unconfirmed), nil
+		report := found.report(unconfirmed)
+		if o.unsaved.hasTokens() { // A caller that has revoked its own token cannot ask ops.nodes any more.
+			report.Warnings = append(report.Warnings, ops.DescribeUnsavedTokens(o.history.Node()))
+		}
+		return report, nil
 	}
 	return true, nil
 }

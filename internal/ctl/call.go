@@ -31,7 +31,9 @@ func (c *control) endpoint() client.Endpoint {
 // call calls an RPC method on c.node, or on the server if c.node is empty. It stores the result in out, which
 // may be nil. If an election or a distribution makes the cluster refuse the call, it waits and calls again.
 func (c *control) call(ctx context.Context, method string, out any, args ...any) error {
-	return c.elections.Retry(ctx, func() error { return c.routeCall(ctx, method, out, args) })
+	err := c.elections.Retry(ctx, func() error { return c.routeCall(ctx, method, out, args) })
+	c.changes.recordCall(c.node, method, args, err)
+	return err
 }
 
 // routeCall sends a call to the server, which forwards it if it is meant for another node.

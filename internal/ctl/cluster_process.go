@@ -175,6 +175,7 @@ func (c *control) callInstance(ctx context.Context, node record, method string, 
 	direct := c.endpoint()
 	direct.URL = c.nodeURL(node)
 	err := direct.CallXML(ctx, method, out, args...)
+	c.changes.recordCall(node.text("identifier"), method, args, err)
 	if network, ok := errors.AsType[*net.OpError](err); ok && network.Op == "dial" {
 		forwardErr := c.forNode(node.text("identifier")).call(ctx, method, out, args...)
 		if !isFault(forwardErr, rpc.UnknownMethod) {

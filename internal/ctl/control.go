@@ -305,7 +305,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 		c.suggestFolderApp(in)
 		return err
 	}
-	changes, outer := &changeLog{}, c.changes // A command such as secret dispatches a further command.
+	changes, outer := newChangeLog(in), c.changes // A command such as secret dispatches a further command.
 	c.changes = changes
 	defer func() { c.changes = outer }()
 	if c.elections == nil {
@@ -317,6 +317,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 		err = c.reportNative(cmd.name, nil, err)
 	}
 	if err == nil {
+		c.warnOfUnsavedRequests(ctx, changes)
 		c.warnOfMissedMembers(ctx, in, changes)
 	}
 	if isFault(err, rpc.BadName) && !c.isMCPCall { // The error must precede the suggestion.

@@ -86,6 +86,7 @@ func sendVerb(ctx context.Context, c *control, in *invocation, nodes []string, o
 	runner := fallback.NewRunner(c.callNode)
 	runner.Observe = observe
 	runner.HasLocalNames = hasLocalNames
+	runner.WarnsOfUnsaved = hasLocalNames
 	return runner.Run(ctx, in.verb, request, toAnySlice(in.names[:first])...)
 }
 
@@ -112,7 +113,7 @@ func operate(ctx context.Context, c *control, verb ops.Verb, request ops.Request
 	}
 	shown := followProgress(running, server, request.ID, show)
 	err := <-answered
-	c.changes.recordChange(report.StoresSettings)
+	c.changes.recordChange(ops.Traits{StoresSettings: report.StoresSettings})
 	if isUpgrading(err) {
 		server.interruptedAt = calledAt
 	} else if !isFault(err, rpc.UnknownMethod) {

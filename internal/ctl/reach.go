@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
@@ -26,16 +27,57 @@ var absentStates = []string{"STOPPED", "FAILED", "ISOLATED", "UNKNOWN"}
 type changeLog struct {
 	hasActed          atomic.Bool
 	hasStoredSettings atomic.Bool
+	hasStoredTokens   atomic.Bool
+	// requests has the starts and stops of Supvisors' commands. It is nil for other commands.
+	requests *operation.RequestLog
+	// warnings has the sentences that warnOnce has printed, as its keys.
+	warnings sync.Map
 }
 
 // recordChange notes a request that changes something. A nil log records nothing.
-func (l *changeLog) recordChange(storesSettings bool) {
+func (l *changeLog) recordChange(traits ops.Traits) {
 	if l == nil {
 		return
 	}
 	l.hasActed.Store(true)
-	if storesSettings {
+	if traits.StoresSettings {
 		l.hasStoredSettings.Store(true)
+	}
+	if traits.StoresTokens {
+		l.hasStoredTokens.Store(true)
+	}
+}
+
+// newChangeLog returns the log for one command. Start, stop and restart need no log of their requests, because their
+// runner has its own.
+func newChangeLog(in *invocation) *changeLog {
+	if in.family == familySupvisors {
+		return &changeLog{requests: &operation.RequestLog{}}
+	}
+	return &changeLog{}
+}
+
+// recordCall notes a call that has ended with err, in case it is a start or a stop. A nil log records nothing.
+func (l *changeLog) recordCall(node, method string, args []any, err error) {
+	if l != nil && l.requests != nil {
+		l.requests.Record(node, method, args, err)
+	}
+}
+
+// warnOnce prints a warning, unless the running command has printed it already.
+func (c *control) warnOnce(sentence string) {
+	if _, isRepeated := c.changes.warnings.LoadOrStore(sentence, true); !isRepeated {
+		c.notef("warning: %s", sentence)
+	}
+}
+
+// warnOfUnsavedRequests names the nodes that could not write a start or stop of one of Supvisors' commands to disk.
+func (c *control) warnOfUnsavedRequests(ctx context.Context, changes *changeLog) {
+	if changes.requests == nil {
+		return
+	}
+	for _, sentence := range changes.requests.DescribeUnsaved(ctx, c.callNode) {
+		c.notef("warning: %s", sentence)
 	}
 }
 
@@ -69,6 +111,8 @@ func (c *control) warnOfMissedMembers(ctx context.Context, in *invocation, chang
 			absent = append(absent, n.Name)
 		case n.StoreError != "" && changes.hasStoredSettings.Load() && c.exitStatus == exitSuccess:
 			c.notef("warning: %s applies the change, but cannot store it yet: %s", n.Name, n.StoreError)
+		case n.HasUnsavedTokens && changes.hasStoredTokens.Load() && c.exitStatus == exitSuccess:
+			c.warnOnce(ops.DescribeUnsavedTokens(n.Name))
 		}
 	}
 	// A node that has left its cluster does not list itself, and has no members to reach.

@@ -199,7 +199,7 @@ func (o *options) redactedServer() string {
 // beginChange is called before each request that changes something, with the traits of its method if it has one. It
 // records the request, and names the target on standard error if the user could mistake it.
 func (c *control) beginChange(traits ops.Traits) {
-	c.changes.recordChange(traits.StoresSettings)
+	c.changes.recordChange(traits)
 	if c.announce != nil {
 		c.announce()
 	}

@@ -210,7 +210,7 @@ func revokeToken(ctx context.Context, c *control, in *invocation) error {
 		c.printf("%s: join token revoked", console.Sanitize(name))
 	}
 	for _, warning := range report.Warnings {
-		c.notef("warning: %s", warning)
+		c.warnOnce(warning)
 	}
 	return err
 }

@@ -70,7 +70,7 @@ func splitRuns(text string) []string {
 // probes lists the methods that the client tries with any arguments, and that Supervisor lacks.
 var probes = []string{
 	"ops.replicas", "ops.start", "ops.stop", "ops.restart", "ops.progress", "ops.apps", "ops.why",
-	"ops.getSequenceResult",
+	"ops.getSequenceResult", "ops.unsaved",
 }
 
 // unrecorded lists the calls that transcripts omit: the version checks, and the methods that the original
@@ -97,7 +97,8 @@ func transcribe(t *testing.T, server *fake, line string) string {
 	}
 	fmt.Fprintf(&b, "(exit %d)\n", r.exit)
 	for _, call := range server.takeCalls() {
-		if !slices.Contains(unrecorded, call) && !slices.Contains(probes, strings.Fields(call)[0]) {
+		isProbe := slices.Contains(probes, strings.Fields(call)[0]) || strings.HasSuffix(call, `"ops.unsaved", []]`)
+		if !slices.Contains(unrecorded, call) && !isProbe {
 			fmt.Fprintf(&b, "(%s)\n", call)
 		}
 	}

@@ -56,6 +56,8 @@ type Folder struct {
 	// untrustedErr is set if the directory had an unsafe owner or mode during startup.
 	untrustedErr error
 	failed       atomic.Pointer[error]
+	// unsaved maps each name in unwritten to its unsavedFile. It is written with mu held, and read without it.
+	unsaved sync.Map
 }
 
 // FolderConfig says where a daemon keeps its state.
@@ -108,6 +110,9 @@ func NewFolder(c FolderConfig) *Folder {
 	}
 	maps.Copy(f.unwritten, c.Unwritten)
 	f.migrate()
+	for name, data := range f.unwritten {
+		f.recordUnsaved(name, data)
+	}
 	return f
 }
 

@@ -40,6 +40,7 @@ func (f *Folder) Discard(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.unwritten, name)
+	f.unsaved.Delete(name)
 	if _, err := os.Lstat(f.Path(name)); err != nil || f.prepare(false) != nil {
 		return
 	}
@@ -167,6 +168,7 @@ func (f *Folder) handleWriteError(name string, data []byte, keep bool, cause err
 			"error", cause)
 	}
 	f.unwritten[name] = data
+	f.recordUnsaved(name, data)
 	if f.isStarting {
 		return nil
 	}
@@ -194,6 +196,7 @@ func (f *Folder) flushUnwritten() {
 func (f *Folder) markWritten(name string) {
 	if _, held := f.unwritten[name]; held {
 		delete(f.unwritten, name)
+		f.unsaved.Delete(name)
 		f.logger.Info("state is on disk again", "file", f.Path(name))
 	}
 }

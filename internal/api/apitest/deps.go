@@ -45,6 +45,8 @@ func Deps(t *testing.T, sup *supervisortest.Supervisor) api.Deps {
 		Scheduler:         noReplicas{},
 		SupervisorVersion: "4.3.0",
 		PID:               4711,
+		UnsavedRequests:   func() []string { return nil },
+		HasUnsavedTokens:  func() bool { return false },
 		Log:               sup.Log,
 		Binary:            func() api.Binary { return api.Binary{} },
 		Upgrade:           func(context.Context, string) error { return errors.ErrUnsupported },

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -32,6 +33,8 @@ type Runner struct {
 	HasLocalNames bool
 	// ListsLastingStops makes "stop all" list the jobs and replicas that will stay stopped after a reboot.
 	ListsLastingStops bool
+	// WarnsOfUnsaved makes an operation end with a warning for each node that could not write a start or stop to disk.
+	WarnsOfUnsaved bool
 }
 
 // Complete is like Run, but continues if the client disconnects, and collects the events. It returns an error only if
@@ -70,6 +73,21 @@ func (r Runner) Complete(ctx context.Context, verb ops.Verb, request ops.Request
 // Run carries out a request. The failure of a process is an event, and not an error. args follow the name of the
 // process in each call, as the signal of [ops.Signal] does.
 func (r Runner) Run(ctx context.Context, verb ops.Verb, request ops.Request, args ...any) error {
+	if !r.WarnsOfUnsaved {
+		return r.run(ctx, verb, request, args)
+	}
+	var requests RequestLog
+	recorder := r
+	recorder.Call = requests.Wrap(r.Call)
+	err := recorder.run(ctx, verb, request, args)
+	for _, sentence := range requests.DescribeUnsaved(ctx, r.Call) {
+		warning := ops.Event{Kind: ops.EventWarning, Verb: verb, Status: rpc.Success, Text: "warning: " + sentence}
+		err = cmp.Or(err, r.observe(warning))
+	}
+	return err
+}
+
+func (r Runner) run(ctx context.Context, verb ops.Verb, request ops.Request, args []any) error {
 	elections := &ElectionWaiter{}
 	r.Call = elections.wrap(r.Call)
 	// The locations are read once for all nodes, before any node stops a process.

@@ -36,6 +36,8 @@ type HostInfo struct {
 	Commit     string   `xmlrpc:"commit,omitempty"`
 	FreeMemory *float64 `xmlrpc:"free_memory,omitempty"`
 	FreeDisk   *float64 `xmlrpc:"free_disk,omitempty"`
+	// HasUnsavedTokens is true while a change to the tokens is only in memory. Releases up to 0.6 do not send it.
+	HasUnsavedTokens bool `xmlrpc:"unsaved_tokens,omitempty"`
 }
 
 // Survey runs fetch, which asks the node for its HostInfo, and records a failure in n. A node that does not respond

@@ -31,6 +31,8 @@ type Traits struct {
 	AffectsAllNodes bool
 	// StoresSettings is true if the method changes the counts, stops or secrets that all members store.
 	StoresSettings bool
+	// StoresTokens is true if the method changes the tokens that all members store.
+	StoresTokens bool
 	// IssuesCredentials is true if the result gives access, so that the caller's identity must be verified.
 	IssuesCredentials bool
 	// CarriesSecret is true if an argument is a secret. Such a call is never forwarded.
@@ -84,6 +86,7 @@ var traits = map[string]Traits{
 	"ops.stop":     {Delegates: true, UsesXML: true, Scope: ScopeHandler},
 	"ops.restart":  {Delegates: true, UsesXML: true, Scope: ScopeHandler, IsDashboardAction: true},
 	"ops.progress": {IsReadOnly: true, UsesXML: true, Scope: ScopeOpen},
+	"ops.unsaved":  {IsReadOnly: true, UsesXML: true, Scope: ScopeHandler},
 
 	// The start and stop sequences of managed applications.
 	"ops.run_sequence":      {UsesXML: true, Scope: ScopeHandler},
@@ -153,10 +156,10 @@ var traits = map[string]Traits{
 	// Credentials.
 	"ops.directory":     {IsReadOnly: true, Scope: ScopeOpen},
 	"ops.join_token":    {AffectsAllNodes: true, IssuesCredentials: true},
-	"ops.login_create":  {AffectsAllNodes: true, IssuesCredentials: true},
-	"ops.token_create":  {AffectsAllNodes: true, IssuesCredentials: true, IsDashboardAction: true},
+	"ops.login_create":  {AffectsAllNodes: true, IssuesCredentials: true, StoresTokens: true},
+	"ops.token_create":  {AffectsAllNodes: true, IssuesCredentials: true, IsDashboardAction: true, StoresTokens: true},
 	"ops.token_list":    {IsReadOnly: true},
-	"ops.token_revoke":  {IsDashboardAction: true},
+	"ops.token_revoke":  {IsDashboardAction: true, StoresTokens: true},
 	"ops.revoke":        {AffectsAllNodes: true},
 	"ops.rotate_secret": {AffectsAllNodes: true},
 

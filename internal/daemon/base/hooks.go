@@ -27,6 +27,7 @@ type Hooks struct {
 	problems    []func() []doctor.Problem
 	searches    []func(context.Context) []doctor.Problem
 	credentials []func() []doctor.Credential
+	unsaved     []func() []string
 	metrics     []prometheus.Collector
 	subscribers []Subscriber
 	rereadWaits []func()
@@ -105,6 +106,18 @@ func (h *Hooks) AddCredentials(f func() []doctor.Credential) {
 // Credentials returns the current credentials of all parts.
 func (h *Hooks) Credentials() (all []doctor.Credential) {
 	for _, f := range h.credentials {
+		all = append(all, f()...)
+	}
+	return all
+}
+
+// AddUnsaved registers a source of the namespecs whose last start or stop could not be written to disk. The function
+// must not block.
+func (h *Hooks) AddUnsaved(f func() []string) { h.unsaved = append(h.unsaved, f) }
+
+// Unsaved returns the namespecs that the functions of AddUnsaved report.
+func (h *Hooks) Unsaved() (all []string) {
+	for _, f := range h.unsaved {
 		all = append(all, f()...)
 	}
 	return all

@@ -49,7 +49,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.test_start_application", "supvisors.test_start_process",
 		"ops.why", "ops.crash", "ops.config_files", "ops.config_section", "ops.fleet", "ops.getBeginningProcesses",
 		"ops.getStaleProcesses", "ops.rollout", "ops.rollout_output", "ops.getSequenceResult")
-	add(methodRule{role: rpc.Read, forLimitedUsers: true}, "ops.directory", "ops.nodes", "ops.host")
+	add(methodRule{role: rpc.Read, forLimitedUsers: true}, "ops.directory", "ops.nodes", "ops.host", "ops.unsaved")
 	add(methodRule{role: rpc.Read}, "ops.secret_list", "ops.await_certificates")
 	add(methodRule{role: rpc.Read, needsVerifiedCaller: true}, "ops.plan") // With the argument file.
 

@@ -14,9 +14,12 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/health"
+	"github.com/supvisors/supvisors/internal/daemon/setaside"
 	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history"
@@ -75,6 +78,11 @@ func (m *Part) Open() (err error) {
 	return nil
 }
 
+// hasUnsavedTokens reports whether a file with API tokens or join tokens could not be written.
+func (m *Part) hasUnsavedTokens() bool {
+	return slices.ContainsFunc([]string{setaside.TokensFile, enroll.TokensFile, certs.SharedFile}, m.deps.State.IsUnsaved)
+}
+
 // newAPIDeps returns the dependencies of the RPC methods. api.Table rejects them if one is missing.
 func (m *Part) newAPIDeps(directory *discovery.Directory) api.Deps {
 	deps := m.deps
@@ -94,6 +102,9 @@ func (m *Part) newAPIDeps(directory *discovery.Directory) api.Deps {
 		TailfLimit:        tailfLimit,
 		Binary:            deps.DescribeBinary,
 		Upgrade:           deps.Upgrade,
+
+		UnsavedRequests:  deps.Unsaved,
+		HasUnsavedTokens: m.hasUnsavedTokens,
 
 		StateDir:  deps.State.Path(""),
 		History:   deps.History,

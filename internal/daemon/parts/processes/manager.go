@@ -88,6 +88,7 @@ func (m *Part) Open() (err error) {
 
 		AwaitReloaded: deps.AwaitReread,
 	}
+	deps.AddUnsaved(stateStore{deps.State}.listUnsaved)
 	if o.RestoreState {
 		managerDeps.Desired = stateStore{deps.State}
 	} else {
@@ -231,3 +232,25 @@ func (m stateStore) Load() (w supervisor.DesiredState) {
 
 // Save implements supervisor.DesiredStore.
 func (m stateStore) Save(w supervisor.DesiredState) { m.Folder.Keep(desiredStateFile, w) }
+
+// listUnsaved returns the processes whose last start or stop is only in memory. It ignores the next runs of jobs, which
+// no user has requested.
+func (m stateStore) listUnsaved() (names []string) {
+	var desiredOnDisk, desired supervisor.DesiredState
+	m.LoadUnsaved(desiredStateFile, &desiredOnDisk, &desired)
+	for name, request := range desired.Processes {
+		if saved, isSaved := desiredOnDisk.Processes[name]; !isSaved || saved != request {
+			names = append(names, name)
+		}
+	}
+	var jobsOnDisk, jobs supervisor.Jobs
+	m.LoadUnsaved(jobsFile, &jobsOnDisk, &jobs)
+	for _, list := range []supervisor.Jobs{jobsOnDisk, jobs} { // A resumed job may have no entry.
+		for name := range list.Jobs {
+			if jobsOnDisk.Jobs[name].Stopped != jobs.Jobs[name].Stopped {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,50 @@
+#!/bin/bash
+# The disk of n2 is full, and restore_state is set. A start, a stop or a token that n2 cannot store should get a warning
+# that names n2, also if n1 takes the command. A change that n1 alone carries out and stores should get none.
+# needs: root unshare
+[ -n "$HAS_OWN_MOUNTS" ] || HAS_OWN_MOUNTS=1 exec unshare --mount "$0"
+. "$(dirname "$0")/../lib.bash"
+port=47320 nodes=2 login=$'username=admin\npassword=secret' as='-u admin -p secret'
+mkdir "$d"/disk{1,2}
+mount -t tmpfs -o size=2m,mode=755 none "$d/disk2" || skip "needs to mount a tmpfs"
+trap 'umount -l "$d/disk2"; finish' EXIT
+rules '<application name="shop"><start_sequence>1</start_sequence><programs><program name="db">
+	<identifiers>n2</identifiers><start_sequence>1</start_sequence></program></programs></application>'
+for n in 1 2; do
+	node $n "rules_files=$d/rules.xml"$'\ncluster_secret=0123456789abcdef0123456789abcdef' <<-X
+		[program:web]
+		command=sleep 1000
+		startsecs=0
+		[program:db]
+		command=sleep 1000
+		startsecs=0
+		autostart=false
+		[group:shop]
+		programs=db
+	X
+	sed -i "/^\[supervisord\]/a restore_state=true\nstate_dir=$d/disk$n/state" "$d/$n/s.conf"
+done
+cluster
+db_runs() { at 2 status shop:db | grep RUNNING; }
+soon db_runs || untried "db does not run"
+warns() { ends_with 0 "warning: n2 cannot write $1 to disk" at "${@:2}"; }
+is_silent() {
+	ends_with 0 '' at "$@"
+	[[ $said != *warning* ]] || wrong "${*:2} says: $said"
+}
+is_silent 2 restart_process CONFIG shop:db
+is_silent 1 token create ann
+cat /dev/zero >"$d/disk2/filler" 2>/dev/null
+
+warns 'the start or stop of web' 1 stop --nodes all web
+[[ $said != *'n1 cannot'* ]] || wrong "n1 is blamed too: $said"
+is_silent 1 start web
+warns 'the start or stop of shop:db' 1 stop shop:db
+is_silent 2 start_process CONFIG shop:db # The disk has this state already.
+warns 'the start or stop of shop:db' 2 stop_process shop:db
+is_silent 2 start_process CONFIG shop:db
+warns 'the start or stop of shop:.*' 2 stop_application shop
+warns 'the change to the tokens' 1 token revoke ann
+[[ $said != *'n1 cannot'* ]] || wrong "n1 is blamed too: $said"
+warns 'the change to the tokens' 1 token create ci
+right "each warning names n2"
