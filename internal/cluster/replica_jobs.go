@@ -12,6 +12,27 @@ func (l *layout) awaitsEarlierRun(r *replica) bool {
 	})
 }
 
+// awaitsRetiredRun reports whether the schedule of an app's job with one replica cannot begin yet, because a removed job
+// of that kind still finishes a run. It may be the same job under an old name, and its run outlasts the roll-out that
+// has kept the two apart. A job whose schedule has begun on any node is not its successor.
+func (s *replicaScheduler) awaitsRetiredRun(l *layout) bool {
+	isScheduled := func(r *replica) bool {
+		return slices.ContainsFunc(r.copies, func(h *replicaCopy) bool { return h.info != nil && h.info.NextRun != 0 })
+	}
+	if !l.options.IsJob || !l.options.IsExclusive || slices.ContainsFunc(l.replicas, isScheduled) {
+		return false
+	}
+	for _, p := range s.ofApplication(l.name.Group) {
+		for n, offer := range p.offers {
+			isRetired := p != l.program && offer.IsRetired && offer.IsExclusive && s.mayHoldReplicas(n)
+			if isRetired && slices.ContainsFunc(p.procs, func(q *proc) bool { return q.infos[n].IsRunOfApp() }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // isJobPaused reports whether the program is a job of an app that begins no runs on a node, because the node is
 // outdated. Such a node reports no next run, which also keeps NodeOfJob from choosing it.
 func (l *layout) isJobPaused(n *node) bool {

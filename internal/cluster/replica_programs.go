@@ -328,6 +328,9 @@ func (s *replicaScheduler) trackReplica(p *proc, n *node, old, info *ProcessInfo
 		s.touch(owner)
 	}
 	s.touchIncompatible()
+	if old.IsRunOfApp() && !info.IsRunOfApp() {
+		s.touchApplications([]string{p.ns.Group}) // The successor of a removed job may be waiting for this run to end.
+	}
 	if latest := cmp.Or(info, old); latest != nil && latest.IsReplica {
 		s.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
 		if !s.data[p.ns.Group].placement.Admits(n.id.Nick) {

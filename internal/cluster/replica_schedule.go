@@ -137,7 +137,8 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case s.mustLeave(l, r):
 		s.removeCopy(l, h, Cause{Kind: ByScale})
 		l.leaving[h.node]++
-	case l.awaitsEarlierRun(r), s.awaitsIncompatible(l, r), !l.data.Admits(h.node.id.Nick), s.runsAwayFromData(l):
+	case l.awaitsEarlierRun(r), s.awaitsRetiredRun(l), s.awaitsIncompatible(l, r):
+	case !l.data.Admits(h.node.id.Nick), s.runsAwayFromData(l):
 	case l.isBehind(h.node), s.hasUnknownNodes(), s.awaitsVerdict(l, r):
 	case l.isManualTask:
 		s.startRun(l, r)

@@ -370,7 +370,7 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 		return ReplicaChanging, "it starts when the app has stopped on the other nodes"
 	case s.awaitsIncompatible(l, r):
 		return ReplicaChanging, "it starts when the program that it replaces has stopped"
-	case l.awaitsEarlierRun(r):
+	case l.awaitsEarlierRun(r), s.awaitsRetiredRun(l):
 		return ReplicaChanging, "its schedule begins when the run of an earlier version has ended"
 	case l.isJobPaused(h.node) && s.isCatchUpOverdue(l, h.node):
 		return ReplicaStuck, "it does not run on " + nick + ", which has not caught up with the cluster"
