@@ -124,6 +124,11 @@ func (c PageComparison) IsInMaintenance() bool {
 	return c.New.Last.FinalStatus == 503 && c.Old.Last.MayShowMaintenance()
 }
 
+// MayHideMaintenance reports whether IsInMaintenance depends on a redirect of the new version that was not followed.
+func (c PageComparison) MayHideMaintenance() bool {
+	return c.New.Last.Status/100 == 3 && c.New.Last.FinalStatus == 0 && c.Old.Last.MayShowMaintenance()
+}
+
 // Judge returns a *PageError if the new version fails where the old one works, so that a rollback would help. If both
 // versions fail, Judge returns nil, and the site check decides the result later.
 func (c PageComparison) Judge() error {
@@ -137,6 +142,9 @@ func (c PageComparison) Judge() error {
 // Notes describes a comparison that has passed. A page that works as before needs no note.
 func (c PageComparison) Notes() []progress.Note {
 	text := fmt.Sprintf("%s: %s gives %s", c.Program, c.URL, c.New.Last)
+	if c.IsInMaintenance() && c.New.Last.Status != 503 {
+		text += ", which leads to status 503"
+	}
 	if c.Old.Streak > 0 {
 		text += fmt.Sprintf(" (previous version: %s)", c.Old.Last)
 	}
