@@ -26,6 +26,8 @@ type ReplicaProposal struct {
 	LeavesData bool `json:"leaves_data,omitempty"`
 	// LeftBytes is the size of the data that the first version of an app finds on each node, by nick.
 	LeftBytes map[string]int64 `json:"left_bytes,omitempty"`
+	// HasHandover is true if the old exclusive programs stop on all nodes before the first node changes.
+	HasHandover bool `json:"handover,omitempty"`
 }
 
 // NodeProposal is the part of a ReplicaProposal that one node contributes.

@@ -118,7 +118,7 @@ func (p *changePlanner) relateToQuorum(d *changeDraft) {
 // preferAfterQuorum narrows the candidates for a replica of d to the nodes that the roll-out updates once all QUORUM
 // processes that d replaces have stopped. It returns all candidates if there is no such node.
 func (p *changePlanner) preferAfterQuorum(d *changeDraft, nodes []*InstanceView) []*InstanceView {
-	if len(d.IncompatibleProcesses) == 0 {
+	if len(d.IncompatibleProcesses) == 0 || p.proposal.HasHandover {
 		return nodes
 	}
 	var safe []string

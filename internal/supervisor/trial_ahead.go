@@ -41,20 +41,48 @@ func (t *Trial) UpdateAhead(wanted func(process.Namespec) bool) {
 	})
 }
 
-// RemoveAhead is like Update, but only removes the wanted processes, which must not be replicas.
-func (t *Trial) RemoveAhead(wanted func(process.Namespec) bool) {
-	isWanted := func(spec *process.Spec) bool { return wanted(spec.Namespec()) }
+// RemoveAhead is like Update, but only removes the wanted processes. If the first replica of a program is wanted, it
+// removes the whole program, whatever SkipSurplus says. wanted must treat all replicas of a program alike.
+func (t *Trial) RemoveAhead(wanted func(*process.Spec) bool) {
+	isWanted := func(template *config.ReplicaTemplate) bool { return wanted(template.First) }
 	partial, changes := &config.Config{}, map[string]bool{}
 	for _, active := range t.s.current.Load().byPriority() {
 		g := active.config
-		if !slices.ContainsFunc(g.Specs, isWanted) {
+		if !slices.ContainsFunc(g.Specs, wanted) && !slices.ContainsFunc(g.Replicated, isWanted) {
 			continue
 		}
 		changes[g.Name] = true
-		g.Specs = slices.DeleteFunc(slices.Clone(g.Specs), isWanted)
+		g.Specs = slices.DeleteFunc(slices.Clone(g.Specs), wanted)
+		g.Replicated = slices.DeleteFunc(slices.Clone(g.Replicated), isWanted)
 		if len(g.Specs) > 0 || len(g.Replicated) > 0 {
 			partial.Groups = append(partial.Groups, g)
 		}
+	}
+	isSurplus := t.isSurplus
+	t.isSurplus = nil
+	defer func() { t.isSurplus = isSurplus }()
+	t.updatePartly(partial, func(name string) bool { return changes[name] })
+}
+
+// RestoreAhead undoes RemoveAhead. It is like Update, but only adds the wanted processes and replicated programs.
+func (t *Trial) RestoreAhead(wanted func(*process.Spec) bool) {
+	active := t.s.current.Load()
+	partial, changes := &config.Config{}, map[string]bool{}
+	for _, g := range t.s.Loaded().Groups {
+		g.Specs = slices.DeleteFunc(withoutReplicas(g.Specs), func(spec *process.Spec) bool { return !wanted(spec) })
+		g.Replicated = slices.DeleteFunc(slices.Clone(g.Replicated), func(template *config.ReplicaTemplate) bool {
+			return !wanted(template.First) || active.template(template.Name()) != nil
+		})
+		if len(g.Specs) == 0 && len(g.Replicated) == 0 {
+			continue
+		}
+		if now := active.named(g.Name); now != nil {
+			templates := slices.Concat(now.config.Replicated, g.Replicated)
+			g = withSpecs(now.config, g.Specs)
+			g.Replicated = templates
+		}
+		changes[g.Name] = true
+		partial.Groups = append(partial.Groups, g)
 	}
 	t.updatePartly(partial, func(name string) bool { return changes[name] })
 }

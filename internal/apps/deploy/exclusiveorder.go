@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -59,15 +60,39 @@ func (c clustered) listQuorumChanges(
 }
 
 // orderAroundExclusive gives the first turns to the nodes that must stop an exclusive program before its successor
-// starts, and warns if the two may still overlap. It must follow planPace. first is the value of --first.
+// starts, and warns if the two may still overlap. If other programs could not wait for their new dependencies in that
+// order, it plans a handover instead. It must follow planPace. first is the value of --first.
 func (d *driver) orderAroundExclusive(t *draftOrder, first string) {
-	owners := t.findOwners()
+	v, owners := d.view(), t.findOwners()
+	if v == nil {
+		return
+	}
+	t.warnOfOlderNodes(v, d.members(v).master)
 	if len(owners) == 0 {
 		return
 	}
+	usualOrder := slices.Clone(t.Nodes)
 	t.putOwnersFirst(owners, first)
 	d.redraftReplicas(t)
-	t.warnOfOverlap(owners)
+	processes := t.listSetProcesses(v)
+	needs := processes.listReplicaNeeds()
+	waitsInVain := len(processes.findAwaited()) > 0 || slices.ContainsFunc(needs, t.isMetTooLate)
+	mayOverlap := len(needs) > 0 && owners[t.Nodes[0]] == nil
+	switch {
+	case (waitsInVain || mayOverlap) && t.canRemoveEarly(v, processes):
+		t.Nodes = usualOrder
+		d.orderForHandover(t, needs, first)
+	case waitsInVain: // The first turn would stop the old program, and then fail.
+		t.Nodes = usualOrder
+		d.redraftReplicas(t)
+		for turn, node := range t.Nodes {
+			if owners[node] != nil && slices.ContainsFunc(t.Nodes[:turn], t.startsSuccessor) {
+				t.addOverlapWarning(node, owners[node], "other programs need the successor before this node changes")
+			}
+		}
+	default:
+		t.warnOfOverlap(owners)
+	}
 }
 
 // findOwners returns, by node, the names of the old exclusive programs that stop only in the turn of that node. It
@@ -170,6 +195,50 @@ func (t *draftOrder) warnOfEarlySuccessor(changes sequenceChanges) {
 			t.addOverlapWarning(node, remaining, cause)
 		}
 	}
+}
+
+// warnOfOlderNodes adds a warning for each old exclusive program whose own node or Master runs a release that keeps
+// only the replicas of one group apart.
+func (t *draftOrder) warnOfOlderNodes(v *cluster.View, master string) {
+	isOlder := func(nick string) bool {
+		return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {
+			return n.Nick == nick && n.Modes.Protocol < cluster.EarlyDependenciesProtocol
+		})
+	}
+	for _, node := range t.Nodes {
+		var old []string
+		for _, c := range t.Replicas {
+			isInOtherGroup := func(p cluster.IncompatibleProgram) bool { return p.Program.Group != c.Program.Group }
+			needsMaster := isOlder(master) && slices.ContainsFunc(c.Incompatible, isInOtherGroup)
+			switch {
+			case c.Before == nil && c.After != nil && c.After.IsExclusive && !c.After.BeginsStopped:
+				old = append(old, t.listRunningQuorumRemovals(v, node)...)
+			case !slices.Contains(slices.Collect(maps.Values(c.Holders)), node):
+			case needsMaster, isOlder(node) && len(c.IncompatibleProcesses) > 0:
+				old = append(old, c.Program.String())
+			}
+		}
+		culprit := master
+		if isOlder(node) {
+			culprit = node
+		}
+		if isOlder(culprit) && len(old) > 0 {
+			t.addOverlapWarning(node, old, culprit+" runs an earlier release of supvisors")
+		}
+	}
+}
+
+// listRunningQuorumRemovals returns the running processes with the policy QUORUM that the set removes from a node. It
+// relies on the view, because a node with an earlier release reports no cluster.QuorumChanges.
+func (t *draftOrder) listRunningQuorumRemovals(v *cluster.View, node string) (names []string) {
+	for _, step := range t.preflights[node].Steps {
+		p := v.Process(process.ParseNamespec(step.Name))
+		isRemoved := supervisor.Action(step.Action) == supervisor.RemoveAction && step.Running
+		if isRemoved && p != nil && !p.IsReplica && p.Rules.Partition == rules.Quorum {
+			names = append(names, p.Namespec.String())
+		}
+	}
+	return names
 }
 
 func (t *draftOrder) addOverlapWarning(node string, oldPrograms []string, cause string) {

@@ -106,3 +106,23 @@ func TestEarlyStartOfSuccessorWarns(t *testing.T) {
 		}
 	}
 }
+
+func TestOlderOwnerWarns(t *testing.T) {
+	removed := cluster.ReplicaChange{
+		Program:               process.ParseNamespec("ledger"),
+		Before:                &process.ReplicaOptions{Count: 1, IsExclusive: true},
+		Holders:               map[int]string{0: "n2"},
+		IncompatibleProcesses: []process.Namespec{process.ParseNamespec("books")},
+	}
+	for older, wantsWarning := range map[string]bool{"n2": true, "n3": false} {
+		draft := &draftOrder{}
+		draft.Nodes, draft.Replicas = []string{"n1", "n2", "n3"}, []cluster.ReplicaChange{removed}
+		node := &cluster.InstanceView{State: cluster.InstanceRunning}
+		node.Nick, node.Modes.Protocol = older, cluster.EarlyStepsProtocol
+		draft.warnOfOlderNodes(&cluster.View{Instances: []*cluster.InstanceView{node}}, "n1")
+		warnings := strings.Join(draft.warnings.lines(), "\n")
+		if strings.Contains(warnings, "ledger may run beside its successor, because n2 runs an earlier") != wantsWarning {
+			t.Errorf("%s is older: got the warnings %q", older, warnings)
+		}
+	}
+}

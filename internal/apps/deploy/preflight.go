@@ -152,6 +152,9 @@ type draftOrder struct {
 	hasSickSource bool
 	// If an app cannot use its data node, a version that is accepted either waits for the data or runs without it.
 	awaitsData, leavesData bool
+	// needsHandover is true if no order of the nodes suits both an old exclusive program and the programs that depend on
+	// new ones.
+	needsHandover bool
 }
 
 // preflightCluster checks a version on all nodes, and chooses the nodes that take part in its roll-out.

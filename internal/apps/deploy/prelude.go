@@ -95,39 +95,6 @@ func (d *driver) awaitDependents(ctx context.Context, r *rollout.Rollout, names 
 	_ = d.awaitCreated(ctx, r, names) // If a process is still missing, its dependent fails and reports that.
 }
 
-// removeEarly removes this node's processes in Prelude.Removals, and waits until the other nodes have removed theirs.
-func (d *driver) removeEarly(ctx context.Context, r *rollout.Rollout, trial *openTrial) error {
-	if len(r.Prelude.Removals) == 0 {
-		return nil
-	}
-	own := nameSet{}
-	for _, removal := range r.Prelude.Removals {
-		own[removal.Name] = slices.Contains(removal.Nodes, d.deps.NodeName)
-	}
-	trial.RemoveAhead(own.has)
-	if trial.Err() != nil {
-		return trial.Err()
-	}
-	return d.awaitPrelude(ctx, r, d.checkRemovalsDone)
-}
-
-// checkRemovalsDone returns an error if a node still has a process that the prelude removes. If a node has left the
-// roll-out, its process counts only while it is running.
-func (d *driver) checkRemovalsDone(r *rollout.Rollout) error {
-	v := d.view()
-	for _, removal := range r.Prelude.Removals {
-		p := v.Process(process.ParseNamespec(removal.Name))
-		hasProcess := func(node string) bool {
-			id := d.identifier(node)
-			return p != nil && (slices.Contains(p.Running, id) || r.TakesPart(node) && p.At(id) != nil)
-		}
-		if i := slices.IndexFunc(removal.Nodes, hasProcess); i >= 0 {
-			return fmt.Errorf("%s has not removed %s; supervisorctl doctor may say why", removal.Nodes[i], removal.Name)
-		}
-	}
-	return nil
-}
-
 // startEarly asks the Master to start processes of a prelude. It returns an error if one of them is missing afterwards.
 func (d *driver) startEarly(ctx context.Context, trial *openTrial, q startRequest) error {
 	response, err := d.requestStarts(ctx, q)

@@ -178,10 +178,14 @@ func (s *setProcesses) newDependencies(name process.Namespec) []*placedProcess {
 		return nil
 	}
 	return slices.DeleteFunc(s.all(), func(p *placedProcess) bool {
-		isNamed := slices.ContainsFunc(dependent.Needs, func(need process.Dependency) bool {
-			return need.Matches(p.Program, p.Process)
-		})
-		return !isNamed || p == dependent || !p.IsNew || p.Kind == replicatedProgram
+		return !dependent.dependsOn(p) || !p.IsNew || p.Kind == replicatedProgram
+	})
+}
+
+// dependsOn reports whether the depends_on of p names another process or program.
+func (p *placedProcess) dependsOn(other *placedProcess) bool {
+	return p != other && slices.ContainsFunc(p.Needs, func(need process.Dependency) bool {
+		return need.Matches(other.Program, other.Process)
 	})
 }
 
@@ -264,12 +268,22 @@ func (s *setProcesses) listAdditions() (additions []rollout.Addition) {
 			continue
 		}
 		addition := rollout.Addition{Name: fullName(p.Process), IsReplicated: p.Kind == replicatedProgram}
+		for _, other := range s.byName {
+			addition.IsDependency = addition.IsDependency || other.dependsOn(p)
+		}
 		if p.Kind != managedProcess && s.firstTurnOf(p) > 0 {
 			addition.FirstNode = p.nodes[0]
 		}
 		additions = append(additions, addition)
 	}
 	return additions
+}
+
+// listSetProcesses returns the processes of a set for the present order of the nodes.
+func (t *draftOrder) listSetProcesses(v *cluster.View) *setProcesses {
+	processes := combineProcesses(t.Nodes, t.preflights)
+	processes.compareWith(v)
+	return processes
 }
 
 // predecessorNames returns the sorted names of the predecessors.

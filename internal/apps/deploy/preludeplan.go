@@ -187,6 +187,9 @@ func (t *draftOrder) planPrelude(v *cluster.View) {
 	}
 	t.planEarlyDependencies(v, changes)
 	t.warnOfEarlySuccessor(changes)
+	if t.Prelude.HasHandover() {
+		t.Pace = rollout.Pace{}
+	}
 	if !t.Prelude.IsZero() {
 		t.Pace.EarlyNodes = len(t.Nodes)
 	}
@@ -195,20 +198,21 @@ func (t *draftOrder) planPrelude(v *cluster.View) {
 // planEarlyDependencies adds to the prelude the new dependencies that would otherwise start too late for the programs
 // that wait for them.
 //
-// It adds none if the set has a predecessor, because the two might be the same program. "apply --back" is an exception,
-// because it must be able to restore an earlier set: its prelude removes the predecessors first. That is not possible
-// if a predecessor is a replica, because only the scheduler removes replicas.
+// No dependency starts beside a predecessor, because the two might be the same program. Either the prelude begins with a
+// handover, which removes the predecessors, or it starts no dependency.
 func (t *draftOrder) planEarlyDependencies(v *cluster.View, changes sequenceChanges) {
-	processes := combineProcesses(t.Nodes, t.preflights)
-	processes.compareWith(v)
+	processes := t.listSetProcesses(v)
 	t.Additions = processes.listAdditions()
 	awaited, predecessors := processes.findAwaited(), processes.predecessorNames()
-	restoresEarlierSet := t.To.Restores != 0
-	replacesReplica := slices.ContainsFunc(processes.predecessors, func(p predecessor) bool { return p.IsReplica })
-	mayRemoveEarly := restoresEarlierSet && !replacesReplica
-	if len(predecessors) > 0 && !mayRemoveEarly {
+	if len(predecessors) > 0 && !t.mayHandOver(v, processes) {
 		t.Predecessors = predecessors
 		return
+	}
+	switch {
+	case len(awaited) > 0 && len(predecessors) > 0:
+		t.Prelude.Removals = t.listRemovals(processes.predecessors)
+	case t.needsHandover:
+		t.Prelude.Removals = t.listRemovals(nil)
 	}
 	if len(awaited) == 0 {
 		return
@@ -223,19 +227,6 @@ func (t *draftOrder) planEarlyDependencies(v *cluster.View, changes sequenceChan
 		early = append(early, process.ParseNamespec(start.Name))
 	}
 	t.Prelude.Starts = processes.listEarlyStarts(append(early, awaited...), changes)
-	for _, name := range predecessors {
-		t.Prelude.Removals = append(t.Prelude.Removals, rollout.EarlyRemoval{Name: name, Nodes: t.findRemovers(name)})
-	}
-}
-
-// findRemovers returns the nodes from which the set removes a process.
-func (t *draftOrder) findRemovers(name string) []string {
-	isRemoval := func(step ops.PlanStep) bool {
-		return supervisor.Action(step.Action) == supervisor.RemoveAction && fullName(process.ParseNamespec(step.Name)) == name
-	}
-	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
-		return !slices.ContainsFunc(t.preflights[node].Steps, isRemoval)
-	})
 }
 
 // findOlderNode returns the nick of a running node whose protocol number is lower than protocol, or "" if there is

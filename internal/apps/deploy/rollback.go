@@ -34,6 +34,9 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 	defer trial.close()
 	trial.SkipSurplus(func(spec *process.Spec) bool { return t.Rollout.IsSurplus(d.deps.NodeName, spec) })
 	d.keepServingUntilTurn(t, trial)
+	if t.Rollout.Phase == rollout.RollingBack && t.Rollout.Prelude.HasHandover() && d.snapshot().isReady {
+		trial.BeforeUpdate(func() { d.undoHandover(ctx, k, &t.Rollout, trial) })
+	}
 	err := k.activate(t, trial.Trial)
 	if err != nil {
 		err = unchangedError{err}

@@ -13,7 +13,7 @@ import (
 // failed process may need them.
 func (d *driver) adviseOnUnstarted(r *rollout.Rollout, err error) error {
 	unstarted := slices.DeleteFunc(slices.Clone(r.Additions), d.hasStarted)
-	for _, advice := range describeUnstarted(unstarted, r.Predecessors, d.deps.NodeName) {
+	for _, advice := range describeUnstarted(&r.Request, unstarted, d.deps.NodeName) {
 		err = progress.WithAdvice(err, advice)
 	}
 	return err
@@ -43,7 +43,7 @@ func (d *driver) hasStarted(a rollout.Addition) bool {
 
 // describeUnstarted returns the sentences that name the unstarted programs, and say how to start them earlier. node is
 // the node on which the roll-out has failed.
-func describeUnstarted(unstarted []rollout.Addition, predecessors []string, node string) []string {
+func describeUnstarted(r *rollout.Request, unstarted []rollout.Addition, node string) []string {
 	if len(unstarted) == 0 {
 		return nil
 	}
@@ -51,8 +51,16 @@ func describeUnstarted(unstarted []rollout.Addition, predecessors []string, node
 	for _, a := range unstarted {
 		names = append(names, process.ParseNamespec(a.Name).String())
 	}
-	advice := []string{"The set adds " + listNames(names) + ", which had not started yet. " +
-		"If the failed program needs a new program, list that program in its depends_on"}
+	summary := "The set adds " + listNames(names) + ", which had not started yet"
+	switch {
+	case !slices.ContainsFunc(unstarted, func(a rollout.Addition) bool { return !a.IsDependency }):
+		summary += ", and which other programs name in depends_on"
+	case r.To.Restores != 0: // The user cannot edit the files of an earlier set.
+		summary += ". Only the programs that depends_on names start early"
+	default:
+		summary += ". If the failed program needs a new program, list that program in its depends_on"
+	}
+	advice, predecessors := []string{summary}, r.Predecessors
 	if len(predecessors) > 0 {
 		advice = append(advice, "Even with depends_on, no new dependency starts early, because the set removes "+
 			listNames(predecessors)+", which may be the same program under an old name. "+

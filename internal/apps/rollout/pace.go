@@ -77,10 +77,15 @@ func (r *Rollout) hasTurnToReturn(node string) bool {
 	return slices.Index(r.Nodes, node) >= r.StartedNodes-r.RolledBackNodes-width
 }
 
+// returnsEarly reports whether a node begins its rollback without waiting for its turn.
+func (r *Rollout) returnsEarly(node string) bool {
+	return r.Prelude.HasHandover() || slices.Contains(r.EarlyReturns, node)
+}
+
 // IsAheadOfTurn reports whether a node may replace only the replicas that are down.
 func (r *Rollout) IsAheadOfTurn(node string) bool {
 	if r.Phase == RollingBack {
-		return slices.Contains(r.EarlyReturns, node) && !r.hasTurnToReturn(node)
+		return r.returnsEarly(node) && !r.hasTurnToReturn(node)
 	}
 	return r.Phase == Changing && slices.Contains(r.Nodes[r.countTurns():r.StartedNodes], node)
 }

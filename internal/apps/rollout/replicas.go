@@ -18,7 +18,7 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 	var plans []cluster.ReplicaPlan
 	for _, change := range r.Replicas {
 		switch {
-		case r.Phase == Changing && r.Stage == InTurn:
+		case r.Phase == Changing && r.Stage == InTurn && !r.Prelude.removesProgram(change.Program):
 			plan := change.PlanTurns(r.nodesWithNewReplicas())
 			plan.Sick = r.Sick
 			if !r.wantsSpare(&change) {

@@ -120,5 +120,5 @@ func (r *Rollout) addRollbackError(node, reason string) {
 // version.
 func (r *Rollout) isRollbackDue(node string) bool {
 	return r.Phase == RolledBack || r.Phase == RollbackFailed ||
-		r.Phase == RollingBack && (r.hasTurnToReturn(node) || slices.Contains(r.EarlyReturns, node))
+		r.Phase == RollingBack && (r.hasTurnToReturn(node) || r.returnsEarly(node))
 }
