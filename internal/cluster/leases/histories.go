@@ -74,6 +74,18 @@ func (s *historyStore) save() {
 	}
 }
 
+// listUnsaved returns the jobs whose last stop or resumption is only in memory.
+func (s *historyStore) listUnsaved() (names []string) {
+	var onDisk, inMemory savedHistories
+	s.deps.State.LoadUnsaved(historyFile, &onDisk, &inMemory)
+	for name, h := range inMemory.Processes {
+		if h.Schedule.Stopped != onDisk.Processes[name].Schedule.Stopped {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // saveInBackground saves each change in a goroutine. The returned function stops the goroutine and saves any
 // remaining change.
 func (s *historyStore) saveInBackground() (stop func()) {

@@ -74,6 +74,7 @@ func (p *Part) Open() error {
 	p.running, p.stop = context.WithCancel(context.Background())
 	p.wake = sync.OnceFunc(func() { close(p.awake) })
 	p.histories = openHistoryStore(deps)
+	deps.AddUnsaved(p.histories.listUnsaved)
 	p.useRules(c.Rules.Set())
 	c.Rules.BeforeApply(p.useRules)
 	deps.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveBatch))

@@ -9,7 +9,8 @@ mkdir "$d"/disk{1,2}
 mount -t tmpfs -o size=2m,mode=755 none "$d/disk2" || skip "needs to mount a tmpfs"
 trap 'umount -l "$d/disk2"; finish' EXIT
 rules '<application name="shop"><start_sequence>1</start_sequence><programs><program name="db">
-	<identifiers>n2</identifiers><start_sequence>1</start_sequence></program></programs></application>'
+	<identifiers>n2</identifiers><start_sequence>1</start_sequence></program></programs></application>
+	<application name="report"><partition_policy>QUORUM</partition_policy></application>'
 for n in 1 2; do
 	node $n "rules_files=$d/rules.xml"$'\ncluster_secret=0123456789abcdef0123456789abcdef' <<-X
 		[program:web]
@@ -19,6 +20,9 @@ for n in 1 2; do
 		command=sleep 1000
 		startsecs=0
 		autostart=false
+		[program:report]
+		command=true
+		schedule=@daily
 		[group:shop]
 		programs=db
 	X
@@ -33,6 +37,10 @@ is_silent() {
 	[[ $said != *warning* ]] || wrong "${*:2} says: $said"
 }
 is_silent 2 restart_process CONFIG shop:db
+is_silent 2 stop report
+is_silent 1 start --nodes n1 report # Now only the history of the lease tells n2 that the job has resumed.
+has_resumed() { ! grep '"stopped": true' "$d/disk2/state/owners.json"; }
+soon has_resumed || untried "n2 has not stored that the job has resumed"
 is_silent 1 token create ann
 cat /dev/zero >"$d/disk2/filler" 2>/dev/null
 
@@ -44,6 +52,7 @@ is_silent 2 start_process CONFIG shop:db # The disk has this state already.
 warns 'the start or stop of shop:db' 2 stop_process shop:db
 is_silent 2 start_process CONFIG shop:db
 warns 'the start or stop of shop:.*' 2 stop_application shop
+warns 'the start or stop of report' 2 stop report
 warns 'the change to the tokens' 1 token revoke ann
 [[ $said != *'n1 cannot'* ]] || wrong "n1 is blamed too: $said"
 warns 'the change to the tokens' 1 token create ci
