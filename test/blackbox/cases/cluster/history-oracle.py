@@ -48,7 +48,7 @@ def judge_alert(absence: Absence, sender: str, has_stopped: bool) -> list[Findin
     rest.journal.alerts.append(Alert(140, sender, "program/shop:db", "fatal", "shop:db is FATAL", since=105))
     if has_stopped:
         next(life for life in rest.all_lives if life.program == "db").ended = 100
-    return list(oracle.check_alerts(rest.journal, rest.all_lives))
+    return list(oracle.check_alerts(rest.journal, rest.all_lives, now=145))
 
 
 def expect(sentence: int | None, what: str, findings: Iterable[Finding]) -> None:
@@ -99,6 +99,15 @@ def check_whole_histories() -> None:
     expect(None, "an alert after a power cut", judge_alert(Absence("n1", "power-cut", 100), "n2", has_stopped=True))
     expect(5, "an alert for a reboot", judge_alert(Absence("n1", "shutdown", 100), "n2", has_stopped=True))
     expect(5, "an alert of a cut-off host", judge_alert(Absence("n3", "cut", 100, 135), "n3", has_stopped=False))
+    lost = site()
+    lost.journal.absences.append(Absence("n3", "power-cut", 100))
+    expect(5, "a lost host without an alert", oracle.check_alerts(lost.journal, lost.all_lives, now=170))
+    lost.journal.alerts.append(Alert(135, "n1", "node/n3", "lost", "n3 is lost", since=104))
+    expect(None, "a lost host with an alert", oracle.check_alerts(lost.journal, lost.all_lives, now=170))
+    crashed = site()
+    api = crashed.all_lives[-1]
+    api.ended, api.has_failed = 100, True
+    expect(5, "a crash without an alert", oracle.check_alerts(crashed.journal, crashed.all_lives, now=170))
     rest = site()
     expect(8, "an overlap", oracle.check_once(rest.journal, [], ["billing2_0 began on n1"]))
     twice = site("backup_0@n1 backup_0@n2")

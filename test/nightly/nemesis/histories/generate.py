@@ -110,7 +110,7 @@ class Author:
         if kind != "cut":
             self.absent.add(host)
         if self.dice.random() < 0.5:
-            self.continue_after(self.dice.choice([1, 5, 20, 40, 60 if kind == "cut" else 40]))
+            self.continue_after(self.dice.choice([1, 5, 20, 40, 65]))
         else:
             if self.dice.random() < 0.25:
                 self.continue_after(self.dice.choice([1, 3, 8]))

@@ -96,6 +96,7 @@ class Journal:
     events: list[Event] = field(default_factory=list)
     absences: list[Absence] = field(default_factory=list)
     alerts: list[Alert] = field(default_factory=list)
+    recoveries: list[tuple[float, str]] = field(default_factory=list)  # the times and keys of the closing messages
     used_exceptions: set[Exempt] = field(default_factory=set)
 
     def allow(self, exception: Exempt) -> bool:

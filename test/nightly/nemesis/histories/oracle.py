@@ -12,6 +12,7 @@ from .complaints import is_about, is_justified
 from .exceptions import Exempt
 from .journal import PROCESS_VERBS, Event, Journal, Problem, program_of
 from .lives import Life
+from .outages import find_outages, is_reported
 from .outcome import Finding
 from .rest import Rest
 from .script import HOSTS
@@ -90,8 +91,14 @@ def check_reports(rest: Rest, problems: list[Problem], listed: dict[str, set[tup
             yield Finding(4, "status disagrees with the ledger", f"on {host}, they differ in {running ^ recorded}")
 
 
-def check_alerts(journal: Journal, lives: list[Life]) -> Iterator[Finding]:
-    """5. Every alert was true, and planned events raise none."""
+def check_alerts(journal: Journal, lives: list[Life], now: float) -> Iterator[Finding]:
+    """5. Every alert was true, and planned events raise none. Each long outage that no user has caused has an alert."""
+    for outage in find_outages(journal, lives, now):
+        if not is_reported(outage, journal):
+            subject = "a host" if outage.subject in HOSTS else outage.subject
+            yield Finding(
+                5, f"no alert reports {subject}", f"{outage.subject}, {now - outage.began:.0f} s before the end"
+            )
     for alert in journal.alerts:
         subject = program_of(alert.key.partition("@")[0].partition("/")[2]) if alert.key.startswith("program/") else ""
         if falsehood := find_falsehood(alert, subject, journal, lives):

@@ -197,7 +197,7 @@ class Player:
         except Abandoned:
             say("the history is abandoned")
         lives = self.site.ledger.lives()
-        self.report(oracle.check_alerts(self.journal, lives))
+        self.report(oracle.check_alerts(self.journal, lives, time.time()))
         self.report(oracle.check_once(self.journal, lives, self.site.ledger.overlaps()))
 
 

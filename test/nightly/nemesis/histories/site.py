@@ -55,6 +55,8 @@ class Site:
     def _receive(self, message: dict[str, Any]) -> None:
         for problem in (event["problem"] for event in message["events"]):
             say(f"    alert from {message['node']}: {problem['status']} {problem['key']}: {problem['summary']}")
+            if problem["status"] == "closed":
+                self.journal.recoveries.append((time.time(), problem["key"]))
             if problem["status"] != "open" or problem["check"] in MACHINE_CHECKS:
                 continue
             since = problem.get("since")
