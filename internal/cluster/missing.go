@@ -151,7 +151,7 @@ func (v *View) explainMissing(p *ProcessView, verdict plan.Verdict) (MissingKind
 		return MissingBlocked, verdict.String()
 	case verdict.Act == plan.Wait:
 		return MissingQueued, verdict.String()
-	case p.Shown == process.Fatal && p.Reason == noResource:
+	case p.LacksNode():
 		return MissingNoNode, "no node can take it (" + p.Detail + ")"
 	case p.Shown == process.Fatal && p.Reason != "":
 		return MissingFailed, "it did not start: " + p.Explanation()

@@ -55,6 +55,9 @@ type ProgramView struct {
 	SpareFailure string
 	// IsUneven is true if a rebalance would move a replica.
 	IsUneven bool
+
+	// eligibleNodes has the identifiers of the nodes whose configuration allows replicas, also of those that are down.
+	eligibleNodes []string
 }
 
 // Offer is the configuration of a replicated program on one node.
@@ -177,6 +180,11 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	}
 	for _, n := range matching(l.nodes, s.mayHoldReplicas) {
 		v.Offers = append(v.Offers, Offer{Identifier: n.id.Identifier, ReplicatedProgram: l.offers[n]})
+	}
+	for _, n := range l.nodes {
+		if l.rejectOffer(n) == "" {
+			v.eligibleNodes = append(v.eligibleNodes, n.id.Identifier)
+		}
 	}
 	if l.spare != nil && l.spare.purpose == forMove {
 		v.SpareFailure = s.explainSpareFailure(l)

@@ -96,6 +96,12 @@ type InstanceView struct {
 	index *nodeIndex
 }
 
+// StartedAt estimates from the ticks when the node's daemon has started, to within a few seconds. An upgrade in place
+// is no start.
+func (n *InstanceView) StartedAt() time.Time {
+	return n.TickAt.Add(-time.Duration(n.Tick.Counter) * tickPeriod)
+}
+
 // ApplicationView is one application with its processes, sorted by name.
 type ApplicationView struct {
 	Name         string

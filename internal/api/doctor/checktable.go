@@ -135,6 +135,7 @@ var checkTable = []struct {
 			Remedy:  "Start the dependency, or correct `depends_on`.",
 
 			isClusterWide:  true,
+			restsOnAbsence: true,
 			stage:          stageWaiting,
 			health:         "waiting",
 			MayBeBlameless: true,
@@ -151,6 +152,7 @@ var checkTable = []struct {
 
 			rank:           rankMissing,
 			isClusterWide:  true,
+			restsOnAbsence: true,
 			needsCluster:   true,
 			MayBeBlameless: true,
 			alerts:         []AlertPolicy{{Subject: ProgramSubject}},
@@ -400,20 +402,22 @@ var checkTable = []struct {
 				"only two nodes run and lose each other, the warning names their link.",
 			Remedy: "Start the node, or run `remove-node` if it is gone for good.",
 
-			rank:          rankAbsentNode,
-			isClusterWide: true,
-			NamesNode:     true,
-			alerts:        []AlertPolicy{{Subject: NodeSubject, Event: config.NotifyNodeLost}},
+			rank:           rankAbsentNode,
+			isClusterWide:  true,
+			restsOnAbsence: true,
+			NamesNode:      true,
+			alerts:         []AlertPolicy{{Subject: NodeSubject, Event: config.NotifyNodeLost}},
 		},
 		{
 			Check:   Ports,
 			Meaning: "A node was never reached, or two nodes cannot reach each other in one direction or both.",
 			Remedy:  "Start the node, and open its port to the other nodes. If TCP connects and the handshake stalls, check the MTU.",
 
-			rank:          rankAbsentNode,
-			isClusterWide: true,
-			NamesNode:     true,
-			alerts:        []AlertPolicy{{Subject: NodeSubject}},
+			rank:           rankAbsentNode,
+			isClusterWide:  true,
+			restsOnAbsence: true,
+			NamesNode:      true,
+			alerts:         []AlertPolicy{{Subject: NodeSubject}},
 		},
 		{
 			Check: Sequence,
@@ -421,10 +425,11 @@ var checkTable = []struct {
 				"while a node runs an [older release](../cluster/upgrades.md).",
 			Remedy: "Wait for the process that the problem names, or stop it if it hangs.",
 
-			rank:          rankAbsentNode,
-			isClusterWide: true,
-			NamesNode:     true,
-			alerts:        []AlertPolicy{{Subject: NodeSubject}},
+			rank:           rankAbsentNode,
+			isClusterWide:  true,
+			restsOnAbsence: true,
+			NamesNode:      true,
+			alerts:         []AlertPolicy{{Subject: NodeSubject}},
 		},
 		{
 			Check: Majority,
@@ -433,7 +438,8 @@ var checkTable = []struct {
 			Remedy: "Bring the voters back. Use three or five voters, and configure the same voters on " +
 				"all nodes.",
 
-			needsCluster: true,
+			needsCluster:   true,
+			restsOnAbsence: true,
 		},
 		{
 			Check:   Drained,

@@ -17,7 +17,7 @@ const DegradedDelay = 30 * time.Second
 func DegradedPrograms(v *cluster.View, now time.Time) (found []Problem) {
 	for _, p := range v.Programs {
 		if due := DegradedErrorTime(p); !due.IsZero() && !due.After(now) {
-			found = append(found, DegradedProblem(p, Error))
+			found = append(found, DegradedProblem(v, p, Error))
 		}
 	}
 	return found
@@ -39,7 +39,7 @@ func NextDegraded(v *cluster.View, now time.Time) (next time.Time) {
 func degradedWarnings(v *cluster.View, now time.Time) (found []Problem) {
 	for _, p := range v.Programs {
 		if DegradedErrorTime(p).After(now) && findTroubledReplica(p) >= 0 {
-			found = append(found, DegradedProblem(p, Warning))
+			found = append(found, DegradedProblem(v, p, Warning))
 		}
 	}
 	return found
@@ -78,7 +78,7 @@ func findTroubledReplica(p *cluster.ProgramView) int {
 }
 
 // DegradedProblem describes a degraded program by one of its missing replicas, preferably one that is in trouble.
-func DegradedProblem(p *cluster.ProgramView, severity Severity) Problem {
+func DegradedProblem(v *cluster.View, p *cluster.ProgramView, severity Severity) Problem {
 	i := findTroubledReplica(p)
 	if i < 0 {
 		i = slices.IndexFunc(p.Replicas, IsMissing)
@@ -95,6 +95,8 @@ func DegradedProblem(p *cluster.ProgramView, severity Severity) Problem {
 		Problem:  fmt.Sprintf("it is degraded, %s; %s: %s", summary, r.Name.Process, r.Reason),
 		Hint:     replicaRemedy(p, r) + "; supervisorctl apps " + p.Name.Group + " lists all replicas",
 		Urgent:   severity == Error,
+
+		AwaitsPlannedReturn: v.AwaitsPlannedReturn(p.Name),
 	}
 }
 

@@ -53,6 +53,13 @@ type Problem struct {
 
 	// IsNodeLost is true if a process counts as failed only because its node is lost.
 	IsNodeLost bool `json:"-" xmlrpc:"-"`
+	// LacksNode is true if a process or an app is down only because no node can take it.
+	LacksNode bool `json:"lacks_node,omitempty" xmlrpc:"-"`
+	// AwaitsPlannedReturn is true if users have drained or shut down the nodes that a process or an app needs. It delays
+	// the alert, and changes nothing else.
+	AwaitsPlannedReturn bool `json:"awaits_planned_return,omitempty" xmlrpc:"-"`
+	// IsOutsider is true if the problem is that its node was removed or excluded from the cluster.
+	IsOutsider bool `json:"-" xmlrpc:"-"`
 	// IsBehindStep is true if a start of the affected process alone would pass a step. See [AdviseOnSteps].
 	IsBehindStep bool `json:"-" xmlrpc:"-"`
 	// IsDelayed is true if the problem is a run of a job that may still start.

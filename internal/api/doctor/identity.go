@@ -21,5 +21,7 @@ func Excluded(reason error) []Problem {
 		Check:    Identity,
 		Problem:  "this node does not participate in its cluster: " + reason.Error(),
 		Hint:     hint,
+
+		IsOutsider: true,
 	}}
 }

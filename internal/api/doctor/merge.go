@@ -49,7 +49,7 @@ func FoundBy(nick string, problems []Problem) []Problem {
 func Merge(self string, found []Problem) []Problem {
 	found = slices.Clone(found)
 	replaceLegacyCommands(found)
-	if slices.ContainsFunc(found, func(p Problem) bool { return p.Node == self && p.Instance == removedInstance }) {
+	if slices.ContainsFunc(found, func(p Problem) bool { return p.Node == self && p.IsOutsider }) {
 		found = slices.DeleteFunc(found, Problem.needsCluster)
 	}
 	slices.SortStableFunc(found, Compare)

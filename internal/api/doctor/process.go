@@ -150,7 +150,9 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 func ClusterProcess(
 	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time,
 ) []Problem {
-	return withOutcomes(v, p, chooseStartCommand(app, p), stateProblems(v, app, p, now))
+	found := withOutcomes(v, p, chooseStartCommand(app, p), stateProblems(v, app, p, now))
+	markPlannedWork(v, p.Namespec, found)
+	return found
 }
 
 // stateProblems returns the problems that the states of a process on its nodes show.
@@ -188,6 +190,9 @@ func stateProblems(
 			Problem:  problem,
 			Hint:     fmt.Sprintf("%s tells more; %s %s tries again", WhyCommand(name), chooseStartCommand(app, p), name),
 			Since:    timespec.FromUnix(p.Forced),
+
+			LacksNode:  p.LacksNode(),
+			IsNodeLost: v.HasRegainedNode(p),
 		})
 		last = nil
 	}

@@ -1,12 +1,10 @@
 package doctor
 
-// removedInstance is the Instance of the problem RemovedNode.
-const removedInstance = "removed"
-
-// needsCluster reports whether only a member of a cluster can have the problem. On a removed host, it merely repeats
-// the removal, and its remedy could start a second copy of a process.
+// needsCluster reports whether only a member of a cluster can have the problem. On a removed or excluded host, it merely
+// repeats that fact, and its remedy could start a second copy of a process.
 func (p Problem) needsCluster() bool {
-	return p.Check.Traits().needsCluster || p.Shared
+	isAboutAbsentNode := p.LacksNode || p.IsNodeLost || p.Instance == AbsentInstance
+	return p.Check.Traits().needsCluster || p.Shared || isAboutAbsentNode
 }
 
 // RemovedNode reports that the local node stays out of its cluster because a user has removed it.
@@ -18,7 +16,9 @@ func RemovedNode(nick string) Problem {
 		Problem:  nick + " was removed from its cluster, so it runs none of the cluster's replicas and jobs",
 		Hint:     "to add the node to the cluster again, run supervisorctl undrain " + nick + " on this host",
 		Command:  "supervisorctl undrain " + nick,
-		Instance: removedInstance,
+		Instance: "removed",
+
+		IsOutsider: true,
 	}
 }
 

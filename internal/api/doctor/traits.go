@@ -19,6 +19,8 @@ type Traits struct {
 	isClusterWide bool
 	// needsCluster is true if only a member of a cluster can have the problem.
 	needsCluster bool
+	// restsOnAbsence is the usual result of [Problem.RestsOnAbsence].
+	restsOnAbsence bool
 	// stage is set if [Fold] makes the problems part of the incident of their program.
 	stage incidentStage
 	// condition follows the name of a process in a headline, such as "has crashed".

@@ -125,10 +125,11 @@ func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 	if isReachable {
 		what, remedy = "has lost the data or its mark", "put back the files that supervisorctl data "+app+" names"
 	}
-	isSeen, isMissedByMaster := false, v.Master() != nil
+	isSeen, isTakenAway, isMissedByMaster := false, false, v.Master() != nil
 	for _, n := range v.InstancesWithNick(nick) {
 		if n.NickOwner == "" {
 			isSeen = !n.TickAt.IsZero() && n.DownReason.Kind != cluster.Present
+			isTakenAway = n.IsTakenAway()
 			isMissedByMaster = isMissedByMaster && v.Master().Modes.Instances[n.Identifier] != cluster.InstanceRunning
 		}
 	}
@@ -155,6 +156,9 @@ func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 		Instance: "lost",
 		Urgent:   isReachable || isSeen,
 		Shared:   true,
+
+		LacksNode:           !isReachable,
+		AwaitsPlannedReturn: !isReachable && isTakenAway,
 	}
 }
 

@@ -34,6 +34,8 @@ type announcer struct {
 	remote     remoteFailures
 	inherited  inheritance
 	waiting    backlog
+	contact    contact
+	quiet      quietPeriods
 	// failed has the notices whose delivery has failed.
 	failed map[stageID]bool
 }
@@ -41,6 +43,7 @@ type announcer struct {
 // announce serves a receiver until ctx ends.
 func (p *Part) announce(ctx context.Context, r *receiver) {
 	a := &announcer{part: p, receiver: r, id: receiverID(r.Notify), adopted: make(chan struct{}, 1)}
+	a.quiet = quietPeriods{}
 	a.incidents = newIncidents(p.nodes().self, p.progress.ledger(a.id))
 	a.lastRecord, _ = p.progress.position(r.Name)
 	a.inherited = p.progress.inherited[r.Name]
@@ -48,7 +51,9 @@ func (p *Part) announce(ctx context.Context, r *receiver) {
 	if v := p.topology.View(); v != nil {
 		v.UnreadFacts(&a.remote.lastFact) // Earlier failures do not concern a new receiver.
 	}
-	r.announcer.Store(a)
+	if previous := r.announcer.Swap(a); previous != nil { // A reread has restarted the receiver.
+		a.failed, a.contact, a.quiet = previous.failed, previous.contact, previous.quiet
+	}
 
 	recorded := make(chan struct{}, 1)
 	var watching sync.WaitGroup
@@ -81,7 +86,8 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 			wakeup.Sleep(ctx, batchDelay)
 			a.remote.read(a.part.topology.View(), a.receiver.Notify)
 			// The end of an election need not change the list, but can show that an incident is gone.
-			if len(a.remote.pending) == 0 && !a.incidents.hasUnknown() {
+			hasSameContact := a.contact.isIsolated == a.part.nodes().isIsolated()
+			if len(a.remote.pending) == 0 && !a.incidents.hasUnknown() && hasSameContact {
 				continue
 			}
 		case record := <-a.receiver.masterAlarms:
@@ -98,6 +104,10 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 		isDeadline := !wakeAt.IsZero() && !time.Now().Before(wakeAt)
 		now := a.observe(ctx, isDeadline)
 		a.save()
+		if a.failed != nil && !a.incidents.awaitsReceiver(a.failed) {
+			a.endFailure()
+			retryAt, pause = time.Time{}, firstRetry
+		}
 		observeAt, sendAt := a.incidents.schedule(now)
 		if !sendAt.IsZero() {
 			sendAt = timespec.Later(sendAt.Add(max(a.receiver.Gather, batchDelay)), retryAt)
@@ -112,7 +122,7 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 			return
 		case err == nil:
 			pause = firstRetry
-		case errors.Is(err, errBusy):
+		case errors.Is(err, errBusy), errors.Is(err, errMeeting):
 			retryAt = time.Now().Add(turnPause)
 		default:
 			retryAt = time.Now().Add(a.part.logRetry(a.receiver, err, pause))
@@ -134,7 +144,11 @@ func (a *announcer) observe(ctx context.Context, isDeadline bool) time.Time {
 		s = a.situation(lister.Refresh(ctx))
 	}
 	now := time.Now()
+	a.contact.observe(s.nodes, now)
+	a.quiet.observe(s.list.Problems, now)
+	s.quiet, s.doubtsAbsences = a.quiet, a.contact.doubts(s.nodes, now)
 	o := s.observation(a.receiver.Notify, alarms)
+	o.meetingEnd = a.contact.meetingEnd(s.nodes, now)
 	a.remote.addTo(&o, s, a.receiver.Notify)
 	a.incidents.observe(o, now)
 	return now
@@ -162,12 +176,22 @@ func (a *announcer) readAlarms() (alarms []history.Record) {
 	return alarms
 }
 
+// endFailure forgets a failed delivery whose notices need no further attempt, for example because another node has sent
+// them.
+func (a *announcer) endFailure() {
+	a.failed = nil
+	a.receiver.lastError.Store(nil)
+}
+
 func (a *announcer) save() {
 	a.part.progress.keepLedger(a.receiver.Notify, a.incidents.ledger(), a.incidents.resumeAfter(a.lastRecord))
 }
 
 // sendInTurn sends the notices that were due at the last observation, unless another node has sent them.
 func (a *announcer) sendInTurn(ctx context.Context, observedAt time.Time) error {
+	if err := a.confirmIsolation(ctx, a.incidents.due(observedAt)); err != nil {
+		return err
+	}
 	turn := a.part.takeTurn(ctx, a.id)
 	if turn.IsBusy {
 		return errBusy
@@ -180,22 +204,51 @@ func (a *announcer) sendInTurn(ctx context.Context, observedAt time.Time) error 
 	for _, n := range a.incidents.due(observedAt) {
 		if n.closes != nil {
 			q.Closing = append(q.Closing, n.key)
+		} else if n.isDoubted && n.isGone {
+			q.Doubted = append(q.Doubted, n.key)
 		}
 	}
 	reports, outdated := a.part.askAll(ctx, q)
 	for _, r := range reports {
 		a.incidents.adopt(r)
 	}
-	var news, known []notice
+	var news, known, refuted []notice
 	for _, n := range a.incidents.due(observedAt) {
-		if a.needsMessage(&n, outdated) {
+		switch {
+		case a.isRefuted(&n, reports):
+			refuted = append(refuted, n)
+		case a.needsMessage(&n, outdated):
 			news = append(news, n)
-		} else {
+		default:
 			known = append(known, n)
 		}
 	}
+	a.incidents.discard(refuted)
 	a.incidents.settle(known, time.Now())
 	return a.send(news)
+}
+
+// confirmIsolation returns nil if the notices may be sent although this node may be isolated.
+func (a *announcer) confirmIsolation(ctx context.Context, due []notice) error {
+	if !a.contact.isIsolated || !slices.ContainsFunc(due, func(n notice) bool { return n.isDoubted }) {
+		return nil
+	}
+	err := a.part.confirmIsolation(ctx, a.receiver, &a.contact)
+	if err != nil && !errors.Is(err, errMeeting) {
+		a.markFailed(due)
+	}
+	return err
+}
+
+// isRefuted reports whether a notice was an illusion of this node: its problem is gone, and a peer that has run during
+// the isolation has not had it.
+func (a *announcer) isRefuted(n *notice, reports map[string]report) bool {
+	if !n.isDoubted || !n.isGone {
+		return false
+	}
+	return slices.ContainsFunc(a.contact.findWitnesses(a.part.nodes()), func(nick string) bool {
+		return !slices.Contains(reports[nick].Doubted, n.key)
+	})
 }
 
 // needsMessage reports whether a notice must be sent. It need not if an earlier release has sent its event, either on
@@ -223,10 +276,10 @@ func (a *announcer) send(notices []notice) error {
 			fresh = append(fresh, n)
 		}
 	}
-	var err error
-	if !a.waiting.empty() {
-		err = a.waiting.send()
+	if a.waiting.empty() {
+		return nil
 	}
+	err := a.waiting.send()
 	switch {
 	case err == nil:
 		a.incidents.settle(notices, time.Now())
@@ -234,10 +287,14 @@ func (a *announcer) send(notices []notice) error {
 	case a.waiting.failed.count < len(notices): // The fresh notices have overtaken the others.
 		a.incidents.settle(fresh, time.Now())
 	default:
-		a.failed = map[stageID]bool{}
-		for _, n := range notices {
-			a.failed[n.stageID] = true
-		}
+		a.markFailed(notices)
 	}
 	return err
+}
+
+func (a *announcer) markFailed(notices []notice) {
+	a.failed = map[stageID]bool{}
+	for _, n := range notices {
+		a.failed[n.stageID] = true
+	}
 }

@@ -63,6 +63,20 @@ type backlog struct {
 
 func (b *backlog) empty() bool { return b.failed.count+b.fresh.count == 0 }
 
+// has reports whether any event matches.
+func (b *backlog) has(matches func(event) bool) bool {
+	return slices.ContainsFunc(b.failed.records, matches) || slices.ContainsFunc(b.fresh.records, matches)
+}
+
+// remove drops the events that match.
+func (b *backlog) remove(matches func(event) bool) {
+	for _, events := range []*batch{&b.failed, &b.fresh} {
+		before := len(events.records)
+		events.records = slices.DeleteFunc(events.records, matches)
+		events.count -= before - len(events.records)
+	}
+}
+
 // send tries to deliver all events in one message. An error means that events remain, and that the caller must try
 // again. It drops a message only if the receiver refuses it, or has shown repeatedly that it fails on this one alone.
 func (b *backlog) send() error {

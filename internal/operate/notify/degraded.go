@@ -38,7 +38,7 @@ func (p *Part) watchDegraded(ctx context.Context) {
 		}
 		view := p.deps.Scheduler.View()
 		report, next := observeDegraded(t, view, time.Now())
-		for _, problem := range report {
+		for _, problem := range p.nodes().limitToKnown(report) {
 			record := problemRecord(problem, config.NotifyDegraded, view)
 			if !speaksForCluster(view) {
 				record = record.CopyForApp()
@@ -61,7 +61,7 @@ func (p *Part) watchDegraded(ctx context.Context) {
 func observeDegraded(t *tracker, view *cluster.View, now time.Time) (report []doctor.Problem, next time.Time) {
 	isSpeaker := len(view.Programs) > 0 && speaksForCluster(view)
 	reportsApp := func(app string) bool { return isSpeaker || view.StandsInForMaster(app) }
-	var problems []doctor.Problem
+	var all, problems []doctor.Problem
 	var deadlines []time.Time
 	for _, program := range view.Programs {
 		due := doctor.DegradedErrorTime(program)
@@ -71,12 +71,15 @@ func observeDegraded(t *tracker, view *cluster.View, now time.Time) (report []do
 		if !reportsApp(program.Name.Group) {
 			due = due.Add(masterReportTime)
 		}
+		problem := doctor.DegradedProblem(view, program, doctor.Error)
+		all = append(all, problem)
 		if due.After(now) {
 			deadlines = append(deadlines, due)
 		} else {
-			problems = append(problems, doctor.DegradedProblem(program, doctor.Error))
+			problems = append(problems, problem)
 		}
 	}
+	t.quiet.observe(all, now)
 	report = slices.DeleteFunc(t.observe(problems, now), func(p doctor.Problem) bool {
 		return !reportsApp(process.ParseNamespec(p.Name).Group)
 	})

@@ -25,5 +25,5 @@ type Deps struct {
 
 // NewPart returns a part that is ready to be opened.
 func NewPart(deps Deps) *Part {
-	return &Part{deps: &deps, topology: clusternode.NewTopology(deps.Cluster)}
+	return &Part{deps: &deps, topology: clusternode.NewTopology(deps.Cluster), connect: connect}
 }

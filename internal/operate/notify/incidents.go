@@ -39,6 +39,8 @@ type observation struct {
 	isDeploying func(app string) bool
 	// evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at firstSeen.
 	evidenceWait func(nick string, firstSeen time.Time) time.Duration
+	// meetingEnd, unless zero, is the time until which doubted notices are held.
+	meetingEnd time.Time
 }
 
 // A notice is the opening or the closing of an incident that has not been sent yet.
@@ -49,8 +51,10 @@ type notice struct {
 	// firstSeen is the time of the first sighting, and due the time from which the notice may be sent.
 	firstSeen, due time.Time
 	// isConfirmed is set once the problem has lasted for its delay. It is then sent even if it disappears, unless
-	// it is doubtful.
+	// a peer refutes it.
 	isConfirmed bool
+	// isGone is true if the last observation did not have the problem.
+	isGone bool
 	// awaitsDeploy is set if the problem appeared during a deploy of its app.
 	awaitsDeploy bool
 	// isDeploying is true if that deploy was under way at the last observation.
@@ -88,6 +92,8 @@ type incidents struct {
 	lastSeen map[string]time.Time
 	// quietSince has the open incidents that are known to be gone.
 	quietSince map[string]time.Time
+	// meetingEnd is that of the last observation.
+	meetingEnd time.Time
 }
 
 // newIncidents continues from a stored ledger, which may be nil.
@@ -111,6 +117,7 @@ func (in *incidents) observe(o observation, now time.Time) {
 		in.lastSeen[key] = now
 	}
 	in.listed = map[string]bool{}
+	in.meetingEnd = o.meetingEnd
 	isPresent := map[stageID]bool{}
 	for _, s := range o.sightings {
 		in.lastSeen[s.key] = now
@@ -137,7 +144,8 @@ func (in *incidents) observe(o observation, now time.Time) {
 			n.awaitsDeploy = true
 			n.due = timespec.Later(n.due, now.Add(deployResultTime))
 		}
-		if !isPresent[id] && (!n.isConfirmed || n.isDoubtful || n.isExplainedBy(failedAt[deployKey(n.app())])) {
+		n.isGone = !isPresent[id]
+		if n.isGone && (!n.isConfirmed || n.isExplainedBy(failedAt[deployKey(n.app())])) {
 			delete(in.openings, id)
 		}
 	}
@@ -163,14 +171,16 @@ func (in *incidents) noteOpening(s sighting, now time.Time) {
 		in.openings[s.stageID] = n
 	}
 	alarm := cmp.Or(n.alarm, s.alarm)
-	s.isDoubtful = s.isDoubtful || n.isDoubtful // The other nodes return one by one.
+	if n.isDoubted && !in.meetingEnd.IsZero() { // The other nodes return one by one.
+		s.isDoubted = s.problem.RestsOnAbsence()
+	}
 	losesEvidence := n.problem.HasFailures && !s.problem.HasFailures
 	if (s.isListed || !n.isListed) && !losesEvidence {
 		n.sighting = s
 	}
 	n.alarm = alarm
 	if !n.isConfirmed {
-		n.due = n.firstSeen.Add(s.delay)
+		n.due = timespec.Later(n.firstSeen.Add(s.delay), s.notBefore)
 		n.isConfirmed = !n.due.After(now)
 	}
 }
@@ -216,6 +226,9 @@ func (in *incidents) notices() (all []notice) {
 	for _, n := range in.openings {
 		held := *n
 		held.due = timespec.Later(n.due, n.firstSeen.Add(n.evidenceWait))
+		if n.isDoubted {
+			held.due = timespec.Later(held.due, in.meetingEnd)
+		}
 		all = append(all, held)
 		isOpening[n.key] = true
 	}
@@ -291,6 +304,38 @@ func (in *incidents) settle(notices []notice, now time.Time) {
 	}
 	in.sent.prune()
 	in.dropCovered()
+}
+
+// discard forgets openings without recording them as sent.
+func (in *incidents) discard(notices []notice) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, n := range notices {
+		delete(in.openings, n.stageID)
+	}
+}
+
+// selectDoubted returns those of the keys for which this node has a doubted opening that it has not sent yet.
+func (in *incidents) selectDoubted(keys []string) []string {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	isDoubted := map[string]bool{}
+	for _, n := range in.openings {
+		if n.isDoubted && n.isConfirmed {
+			isDoubted[n.key] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !isDoubted[key] })
+}
+
+// awaitsReceiver reports whether one of the notices is still pending, and waits for nothing but its delivery.
+func (in *incidents) awaitsReceiver(ids map[stageID]bool) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return slices.ContainsFunc(in.notices(), func(n notice) bool {
+		awaitsMeeting := n.isDoubted && !in.meetingEnd.IsZero()
+		return ids[n.stageID] && !awaitsMeeting
+	})
 }
 
 // adopt merges the report of another node.

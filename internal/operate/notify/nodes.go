@@ -3,6 +3,7 @@ package notify
 import (
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
@@ -74,5 +75,75 @@ func (n nodes) countLost() (count int) {
 	return count
 }
 
-// isCutOff reports whether this node has lost most of its cluster.
-func (n nodes) isCutOff() bool { return n.countLost() > len(n.running()) }
+// hasLostMost reports whether this node has lost most of its cluster.
+func (n nodes) hasLostMost() bool { return n.countLost() > len(n.running()) }
+
+// isOutsider reports whether this node was removed or excluded from its cluster.
+func (n nodes) isOutsider() bool { return n.view.Self != nil && !n.view.Self.Availability.IsMember() }
+
+// findAbsent returns the peers that this node misses although no user has stopped them. The peers of a node that is
+// cut off are lost one by one, so after the first loss a silent peer counts too. A peer that has never responded counts
+// only while this node is alone, because supvisors_list may name hosts that do not exist yet.
+func (n nodes) findAbsent() (absent []*cluster.InstanceView) {
+	hasLostPeer, isAlone := n.countLost() > 0, len(n.running()) == 1
+	for _, i := range n.view.Instances {
+		var isAbsent bool
+		switch {
+		case i.Nick == n.self || i.DownReason.IsPlanned():
+		case i.State == cluster.InstanceRunning:
+			isAbsent = i.IsSuspected && hasLostPeer
+		default:
+			isAbsent = i.DownReason.IsUnplanned() || isAlone
+		}
+		if isAbsent {
+			absent = append(absent, i)
+		}
+	}
+	return absent
+}
+
+// countSides returns how many nodes this one reaches, including itself, and how many it misses.
+func (n nodes) countSides() (reached, missed int) {
+	reached = len(n.running())
+	for _, i := range n.findAbsent() {
+		missed++
+		if i.State == cluster.InstanceRunning {
+			reached--
+		}
+	}
+	return reached, missed
+}
+
+// isIsolated reports whether this member misses at least half of its cluster, as the survivor of two hosts does.
+func (n nodes) isIsolated() bool {
+	reached, missed := n.countSides()
+	return missed >= reached && !n.isOutsider()
+}
+
+// isCutOff reports whether this member misses more than half of its cluster, so that the fault is probably its own.
+func (n nodes) isCutOff() bool {
+	reached, missed := n.countSides()
+	return missed > reached && !n.isOutsider()
+}
+
+// limitToKnown returns the problems as this node may report them. A node speaks for the cluster only while it can see
+// the cluster. An outsider omits what rests on the absence of its former peers, and a node that is cut off calls their
+// programs out of reach.
+func (n nodes) limitToKnown(problems []doctor.Problem) []doctor.Problem {
+	if n.isOutsider() {
+		return slices.DeleteFunc(slices.Clone(problems), doctor.Problem.RestsOnAbsence)
+	}
+	if !n.isCutOff() {
+		return problems
+	}
+	var absent []string
+	for _, i := range n.findAbsent() {
+		absent = append(absent, i.Nick)
+	}
+	slices.Sort(absent)
+	known := make([]doctor.Problem, len(problems))
+	for i, p := range problems {
+		known[i] = doctor.AsOutOfReach(p, n.view, absent)
+	}
+	return known
+}

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"reflect"
@@ -13,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/state/history"
 )
@@ -31,7 +33,9 @@ type Part struct {
 	progress progress
 	// peers is not used on a standalone daemon.
 	peers requester
-	turns turns
+	// connect opens and closes a connection to a webhook. Tests replace it.
+	connect func(ctx context.Context, address secret.URL, timeout time.Duration) error
+	turns   turns
 	// receivers has the receivers of the current configuration.
 	receivers atomic.Pointer[[]*receiver]
 	// reread is signaled after the daemon has read its configuration again.
@@ -134,6 +138,7 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 	seen, alarms := p.progress.position(n.Name)
 	w := &recordFilter{groups: n.Groups, when: n.When, names: n.Names, activeAlarms: alarms}
 	waiting := p.newBacklog(ctx, n)
+	var losses lossCheck
 	readNewRecords := func() {
 		// Advance to the last record even if some records cannot be read.
 		last := h.Last()
@@ -154,16 +159,21 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 			}
 			readNewRecords()
 		}
-		for pause := firstRetry; !waiting.empty(); pause = min(2*pause, lastRetry) {
-			err := waiting.send()
+		for pause := firstRetry; !waiting.empty(); {
+			err := p.sendRecords(ctx, n, waiting, &losses)
 			if err == nil {
 				break
 			}
 			if ctx.Err() != nil {
 				return
 			}
+			wait := turnPause
+			if !errors.Is(err, errMeeting) {
+				wait = p.logRetry(n, err, pause)
+				pause = min(2*pause, lastRetry)
+			}
 			select {
-			case <-time.After(p.logRetry(n, err, pause)):
+			case <-time.After(wait):
 			case <-n.retryNow:
 			case <-ctx.Done():
 				return

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +34,8 @@ var errEarlierRelease = errors.New("the node runs an earlier release")
 // A requester sends signed requests to other nodes.
 type requester interface {
 	Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error)
+	// CheckPeer returns nil if a node responds, whether or not it counts as running.
+	CheckPeer(ctx context.Context, identifier string) error
 }
 
 // A peerRequest asks another node about one receiver.
@@ -47,6 +48,8 @@ type peerRequest struct {
 	EndsTurn  bool `json:"ends_turn,omitempty"`
 	// Closing has the keys of the incidents that the node is about to close.
 	Closing []string `json:"closing,omitempty"`
+	// Doubted has the keys of the problems that the node had while it was isolated, and that are gone.
+	Doubted []string `json:"doubted,omitempty"`
 	// Ledger is the node's ledger at the end of its turn.
 	Ledger ledger `json:"ledger,omitempty"`
 }
@@ -58,6 +61,8 @@ type report struct {
 	Ledger ledger `json:"ledger,omitempty"`
 	// Recent has the keys of Closing that have not been quiet on the responding node.
 	Recent []string `json:"recent,omitempty"`
+	// Doubted has the keys of the request's Doubted that the responding node has had too, and has not sent either.
+	Doubted []string `json:"doubted,omitempty"`
 }
 
 // receiverID identifies a receiver across nodes.
@@ -92,7 +97,11 @@ func (p *Part) respond(q peerRequest) (r report) {
 			a.incidents.adopt(report{Ledger: q.Ledger})
 			wakeup.Send(a.adopted)
 		default:
-			r = report{Ledger: a.incidents.ledger(), Recent: a.incidents.recent(q.Closing, time.Now())}
+			r = report{
+				Ledger:  a.incidents.ledger(),
+				Recent:  a.incidents.recent(q.Closing, time.Now()),
+				Doubted: a.incidents.selectDoubted(q.Doubted),
+			}
 		}
 	}
 	return r
@@ -150,25 +159,28 @@ func (p *Part) askForTurn(ctx context.Context, receiver string) (r report, isDec
 	return report{}, false
 }
 
-// askAll sends a request to all running nodes. It returns their reports, and the nicks of the nodes that run an earlier
-// release.
-func (p *Part) askAll(ctx context.Context, q peerRequest) (reports []report, outdated []string) {
+// askAll sends a request to all running nodes. It returns the reports of those that have responded by their nicks, and
+// the nicks of the nodes that run an earlier release.
+func (p *Part) askAll(ctx context.Context, q peerRequest) (reports map[string]report, outdated []string) {
 	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	all := p.nodes()
-	nicks := all.running()
-	reports, outdated = make([]report, len(nicks)), make([]string, len(nicks))
+	reports = map[string]report{}
+	var mu sync.Mutex
 	var asking sync.WaitGroup
-	for i, nick := range nicks {
+	for _, nick := range all.running() {
 		asking.Go(func() {
-			switch r, err := p.ask(ctx, all, nick, q); {
+			r, err := p.ask(ctx, all, nick, q)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
 			case err == nil:
-				reports[i] = r
+				reports[nick] = r
 			case errors.Is(err, errEarlierRelease):
-				outdated[i] = nick
+				outdated = append(outdated, nick)
 			}
 		})
 	}
 	asking.Wait()
-	return reports, slices.DeleteFunc(outdated, func(nick string) bool { return nick == "" })
+	return reports, outdated
 }

@@ -92,6 +92,7 @@ func (p *Part) watchList(ctx context.Context, event string, selects func(doctor.
 			return
 		}
 		view := p.topology.View()
+		t.quiet.observe(list.Problems, time.Now())
 		found := slices.DeleteFunc(slices.Clone(list.Problems), func(problem doctor.Problem) bool {
 			return !selects(problem) || !reportsProblem(view, problem)
 		})
@@ -134,7 +135,7 @@ func speaksForCluster(view *cluster.View) bool {
 
 // recordProblems adds the problems that have lasted long enough to the history, from which the receivers are served.
 func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, view *cluster.View) {
-	for _, problem := range t.observe(found, time.Now()) {
+	for _, problem := range p.nodes().limitToKnown(t.observe(found, time.Now())) {
 		p.deps.History.Add(problemRecord(problem, event, view))
 	}
 	p.progress.keepProblems(event, t.reported())

@@ -25,7 +25,7 @@ const probeTimeout = 3 * time.Second
 // receiver is one [notify:x] section with the outcome of its last delivery.
 type receiver struct {
 	config.Notify
-	// lastError is nil unless the last delivery failed.
+	// lastError is nil unless the last delivery failed, and its message is lost or still waits.
 	lastError atomic.Pointer[error]
 	// retryNow is signaled when a test message reaches a receiver that was failing.
 	retryNow chan struct{}
@@ -45,14 +45,31 @@ func (p *Part) deliver(ctx context.Context, r *receiver, b batch) error {
 	} else {
 		err = runCommand(ctx, p.deps.Children, r.Notify, newMessage(node, b, plainFormat), forWebhook.json())
 	}
-	switch {
-	case err == nil:
-		r.lastError.Store(nil)
-	case ctx.Err() != nil: // The receiver is not at fault.
-		return ctx.Err()
-	default:
-		r.lastError.Store(&err)
+	if err != nil {
+		return r.recordFailure(ctx, err)
 	}
+	r.lastError.Store(nil)
+	return nil
+}
+
+// awaitReceiver returns nil when a webhook accepts a connection, and at once for a command. It records a failure like that
+// of a delivery.
+func (p *Part) awaitReceiver(ctx context.Context, r *receiver) error {
+	if r.URL == "" {
+		return nil
+	}
+	if err := p.connect(ctx, r.URL, deliveryTimeout); err != nil {
+		return r.recordFailure(ctx, err)
+	}
+	return nil
+}
+
+// recordFailure stores and returns the error of a delivery.
+func (r *receiver) recordFailure(ctx context.Context, err error) error {
+	if ctx.Err() != nil { // The receiver is not at fault.
+		return ctx.Err()
+	}
+	r.lastError.Store(&err)
 	return err
 }
 
@@ -100,7 +117,7 @@ func (p *Part) Probe(ctx context.Context) (found []doctor.Problem) {
 	var probes sync.WaitGroup
 	for i, r := range receivers {
 		if r.URL != "" && r.lastError.Load() == nil {
-			probes.Go(func() { errs[i] = connect(ctx, r.URL) })
+			probes.Go(func() { errs[i] = p.connect(ctx, r.URL, probeTimeout) })
 		}
 	}
 	probes.Wait()
@@ -113,7 +130,7 @@ func (p *Part) Probe(ctx context.Context) (found []doctor.Problem) {
 }
 
 // connect opens and closes a TCP connection to the host of address. It tries nothing if requests go through a proxy.
-func connect(ctx context.Context, address secret.URL) error {
+func connect(ctx context.Context, address secret.URL, timeout time.Duration) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address.Reveal(), nil)
 	if err != nil {
 		return newUnreachableError(err, address)
@@ -122,7 +139,7 @@ func connect(ctx context.Context, address secret.URL) error {
 		return nil
 	}
 	u := request.URL
-	dialer := net.Dialer{Timeout: probeTimeout}
+	dialer := net.Dialer{Timeout: timeout}
 	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)))
 	if err != nil {
 		return newUnreachableError(err, address)

@@ -47,6 +47,8 @@ type sighting struct {
 	hasHeadline bool
 	// delay is how long the problem must last before it is sent.
 	delay time.Duration
+	// notBefore, unless zero, is the end of the planned work that excuses the problem.
+	notBefore time.Time
 	// evidenceNode, unless empty, is the node that has the evidence which the problem lacks.
 	evidenceNode string
 	// owner is the node that preferably sends the message. witness, unless empty, is the only node that can know
@@ -57,9 +59,8 @@ type sighting struct {
 	// isSilent is true if the sighting keeps an incident open, but opens none.
 	isSilent         bool
 	isProgramFailure bool
-	// isDoubtful is true if this node has lost another while it is cut off, so that the fault may be its own. The
-	// first notification is then sent only as long as the problem lasts.
-	isDoubtful bool
+	// isDoubted is true if the problem may be an illusion of a node that is isolated. See contact.go.
+	isDoubted bool
 }
 
 func (s *sighting) app() string {
@@ -77,12 +78,15 @@ type situation struct {
 	// programs is the view of the scheduler.
 	programs *cluster.View
 	sent     ledger
+	quiet    quietPeriods
+	// doubtsAbsences is true if this node cannot trust the problems that rest on an absence.
+	doubtsAbsences bool
 }
 
 // observation returns what concerns a receiver. All alarms must concern it.
 func (s *situation) observation(section config.Notify, alarms []history.Record) observation {
 	var all []sighting
-	for _, p := range s.list.Problems {
+	for _, p := range s.nodes.limitToKnown(s.list.Problems) {
 		one := s.ofProblem(p)
 		one.isListed = true
 		if concerns(section, &one) {
@@ -113,7 +117,8 @@ func addAlarm(all []sighting, alarm sighting) []sighting {
 	}
 	s := &all[at]
 	s.alarm, s.stage = cmp.Or(s.alarm, alarm.alarm), cmp.Or(s.stage, alarm.stage)
-	s.delay, s.isSilent = 0, false
+	s.delay, s.notBefore, s.isSilent = 0, alarm.notBefore, false
+	s.isDoubted = s.isDoubted && alarm.isDoubted
 	return all
 }
 
@@ -160,13 +165,13 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 		}
 	}
 	one.owner = cmp.Or(one.witness, s.nodes.master, s.list.Merger)
-	one.isDoubtful = p.Check == doctor.Data && p.Shared && s.nodes.isCutOff()
+	one.isDoubted = s.doubtsAbsences && p.RestsOnAbsence()
+	one.notBefore = s.quiet.until(p)
 	switch rule.Subject {
 	case doctor.ProgramSubject:
 		s.assignToProgram(&one)
 	case doctor.NodeSubject:
 		one.stageID, one.witness = stageID{key: "node/" + p.Name}, p.Name
-		one.isDoubtful = s.nodes.isCutOff()
 		if p.Instance == doctor.FlappingInstance {
 			one.stage = "flapping"
 		} else if p.Check == doctor.Lost {
@@ -280,6 +285,7 @@ func (s *situation) ofAlarm(r history.Record) sighting {
 	}
 	one := s.ofProblem(p)
 	one.alarm, one.title, one.delay = &r, r.Text, 0
+	one.notBefore = time.Time{} // The record of a degraded program has already waited.
 	if p.Check == doctor.Deploy {
 		one.stage = r.Time
 	}
@@ -320,7 +326,8 @@ func (s *situation) isKnown(e entry) bool {
 		return false
 	}
 	isLocal := slices.Equal(e.Witnesses, []string{s.nodes.self})
-	return isLocal || s.nodes.master != "" && !s.nodes.isCutOff()
+	seesCluster := s.nodes.master != "" && !s.nodes.hasLostMost() && !s.nodes.isOutsider()
+	return isLocal || seesCluster
 }
 
 func (s *situation) isDeploying(app string) bool {

@@ -102,6 +102,14 @@ type conditions struct {
 	isStranded bool
 	// isRemoved is true if the program has left the view.
 	isRemoved bool
+	// isHealing is true if the link of the node cutOff has returned, but the nodes have not admitted each other yet.
+	isHealing bool
+	// isDark is true if no node reaches another or the receiver.
+	isDark bool
+	// startedAt is when the daemons have started, and admittedAt the time of the last change.
+	startedAt, admittedAt time.Time
+	// outsider is a node that was removed or excluded.
+	outsider string
 }
 
 type stagedNode struct {
@@ -152,7 +160,7 @@ func (s *stage) receive(w http.ResponseWriter, r *http.Request) {
 	time.Sleep(100 * time.Millisecond) // Nodes that do not take turns overlap here.
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if m.Node == s.offline {
+	if m.Node == s.offline || s.isDark {
 		w.WriteHeader(http.StatusBadGateway)
 		return
 	}
@@ -163,6 +171,7 @@ func (s *stage) change(to conditions) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.conditions = to
+	s.admittedAt = time.Now()
 }
 
 func (s *stage) current() conditions {
@@ -199,18 +208,31 @@ func (s *stage) expect(d time.Duration, want ...string) []message {
 	return messages
 }
 
+// countEvents returns how many events have arrived since the last call of expect.
+func (s *stage) countEvents() (count int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, m := range s.messages {
+		count += len(m.Events)
+	}
+	return count
+}
+
 func (n *stagedNode) restart(section config.Notify) {
 	n.stop()
 	p := newBubblePart(n.node, section)
-	p.topology, p.peers = n, n
+	p.topology, p.peers, p.connect = n, n, n.connect
 	p.deps.ProblemList, p.deps.Scheduler = &n.list, stagedScheduler{node: n}
 	n.part.Store(p)
 	n.stop = runInBubble(n.stage.t, p)
 }
 
 func (n *stagedNode) reaches(nick string) bool {
-	cutOff := n.stage.current().cutOff
-	return (cutOff == nick) == (cutOff == n.nick)
+	now := n.stage.current()
+	if now.isDark {
+		return nick == n.nick
+	}
+	return (now.cutOff == nick) == (now.cutOff == n.nick)
 }
 
 func (n *stagedNode) View() *cluster.View {
@@ -236,6 +258,10 @@ func (n *stagedNode) View() *cluster.View {
 	}
 	for _, nick := range stagedNicks {
 		i := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}, State: cluster.InstanceRunning}
+		i.TickAt, i.AdmittedAt = now.startedAt, now.admittedAt
+		if nick == now.outsider {
+			i.Availability = cluster.Withdrawn
+		}
 		if !n.reaches(nick) {
 			i.State, i.DownReason.Kind = cluster.InstanceStopped, cluster.WasLost
 		}
@@ -261,6 +287,20 @@ func (n *stagedNode) Request(ctx context.Context, method, nick, path string, bod
 		serve = http.NotFound
 	}
 	return handlerTransport(serve).RoundTrip(httptest.NewRequest(method, path, bytes.NewReader(body)))
+}
+
+func (n *stagedNode) CheckPeer(_ context.Context, nick string) error {
+	if !n.reaches(nick) && !n.stage.current().isHealing {
+		return errors.New("no route to host")
+	}
+	return nil
+}
+
+func (n *stagedNode) connect(context.Context, secret.URL, time.Duration) error {
+	if now := n.stage.current(); now.offline == n.nick || now.isDark {
+		return errors.New("no route to host")
+	}
+	return nil
 }
 
 type stagedScheduler struct {

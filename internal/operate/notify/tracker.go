@@ -19,6 +19,7 @@ type tracker struct {
 	// before it can be reported again.
 	delay   time.Duration
 	entries map[string]*trackedProblem // by the keys of identify
+	quiet   quietPeriods
 }
 
 type trackedProblem struct {
@@ -28,14 +29,15 @@ type trackedProblem struct {
 
 // newTracker returns a tracker that does not repeat the reports of an earlier one; see [tracker.reported].
 func newTracker(delay time.Duration, reported map[string]string, now time.Time) *tracker {
-	t := &tracker{delay: delay, entries: map[string]*trackedProblem{}}
+	t := &tracker{delay: delay, entries: map[string]*trackedProblem{}, quiet: quietPeriods{}}
 	for key, text := range reported {
 		t.entries[key] = &trackedProblem{reportedText: text, deadline: now.Add(startupGrace)}
 	}
 	return t
 }
 
-// observe takes the problems that exist now, and returns those to report.
+// observe takes the problems that exist now, and returns those to report. The caller must have passed at least these
+// problems to t.quiet.
 func (t *tracker) observe(problems []doctor.Problem, now time.Time) (due []doctor.Problem) {
 	current := t.identify(problems)
 	for key, entry := range t.entries {
@@ -52,13 +54,17 @@ func (t *tracker) observe(problems []doctor.Problem, now time.Time) (due []docto
 		}
 	}
 	for key, problem := range current {
-		switch entry := t.entries[key]; {
-		case problem.Urgent && (entry == nil || entry.reportedText == ""):
+		entry, quietEnd := t.entries[key], t.quiet.until(problem)
+		isReported := entry != nil && entry.reportedText != ""
+		switch {
+		case !isReported && now.Before(quietEnd):
+			t.entries[key] = &trackedProblem{deadline: quietEnd}
+		case problem.Urgent && !isReported:
 			t.entries[key] = &trackedProblem{reportedText: problem.Problem}
 			due = append(due, problem)
 		case entry == nil:
 			t.entries[key] = &trackedProblem{deadline: now.Add(t.delay)}
-		case entry.reportedText != "":
+		case isReported:
 			entry.deadline = time.Time{}
 		case !now.Before(entry.deadline):
 			*entry = trackedProblem{reportedText: problem.Problem}

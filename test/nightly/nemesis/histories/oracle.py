@@ -125,7 +125,9 @@ def check_status(event: Event, journal: Journal, wishes: Wishes) -> Iterator[Fin
     # On a calm site everything runs, so a start is not sensible.
     is_sensible = event.action != "start" and event.line.words[1:2] != ("broken",)
     if event.action == "apply" and event.version is None:
-        is_sensible = bool(wishes.previous_versions)
+        earlier = [each for each in journal.events if each.action == "apply" and each.status == 0]
+        steps_forward = sum(1 if each.version else -1 for each in earlier)
+        is_sensible = bool(wishes.previous_versions) and steps_forward > 0
     if event.action in PROCESS_VERBS and not wishes.named_units(event):
         is_sensible = False
     if event.is_on_calm_site and is_sensible:

@@ -1,0 +1,140 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/plan"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A process awaits a planned return if it is down because users have drained or shut down every node that may run it,
+// or if it waits for such a process. This file decides that. It only delays alerts, and changes no start or stop.
+
+// maxWaitChain limits how many waits are followed. The nodes report their waits at different times, so the reports may
+// form a cycle for a moment.
+const maxWaitChain = 16
+
+// IsTakenAway reports whether a user has drained the node, or has shut it down or restarted it. A node that has not
+// returned in time is lost instead, unless it is drained.
+func (n *InstanceView) IsTakenAway() bool {
+	switch n.DownReason.Kind {
+	case HasLeft, WasRevoked:
+		return false
+	case WasShutDown, WasRestarted:
+		return true
+	}
+	isShuttingDown := n.Shutdown != nil && n.State == InstanceRunning
+	return n.KeepUnmovable || isShuttingDown
+}
+
+// LacksNode reports whether the process is shown as FATAL only because no node could take it.
+func (p *ProcessView) LacksNode() bool { return p.Shown == process.Fatal && p.Reason == noResource }
+
+// HasRegainedNode reports whether a node that may run the process has returned since the cluster found no node for it.
+// The cluster is then about to try again.
+func (v *View) HasRegainedNode(p *ProcessView) bool {
+	return p.LacksNode() && slices.ContainsFunc(v.nodesThatMayRun(p), func(n *InstanceView) bool {
+		isArriving := n.State == InstanceChecking || n.State == InstanceChecked
+		hasArrived := n.State == InstanceRunning && float64(n.AdmittedAt.UnixMicro())/1e6 > p.Forced
+		return isArriving || hasArrived
+	})
+}
+
+// AwaitsPlannedReturn reports whether a process, or a program with replicas, awaits a planned return. The view should
+// have its verdicts.
+func (v *View) AwaitsPlannedReturn(name process.Namespec) bool {
+	return slices.ContainsFunc(v.Instances, (*InstanceView).IsTakenAway) && v.awaitsReturn(name, maxWaitChain)
+}
+
+func (v *View) awaitsReturn(name process.Namespec, maxWaits int) bool {
+	if maxWaits == 0 {
+		return false
+	}
+	if program, _ := v.FindReplicas(name); program != nil {
+		return v.replicasAwaitReturn(program, maxWaits)
+	}
+	p := v.Process(name)
+	if p == nil {
+		return false
+	}
+	if len(p.Running) == 0 && v.hasOnlyNodesTakenAway(p) {
+		return true
+	}
+	if verdict := v.Verdict(p); verdict.Reason == plan.Halted && verdict.Blocker != nil {
+		return v.awaitsReturn(verdict.Blocker.Name, maxWaits-1)
+	}
+	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return v.dependencyAwaitsReturn(at.Info, maxWaits) })
+}
+
+// hasOnlyNodesTakenAway reports whether users have taken away every node that may run a process.
+func (v *View) hasOnlyNodesTakenAway(p *ProcessView) bool {
+	isManaged := v.Application(p.Namespec.Group).Rules.Managed
+	isAvailable := func(n *InstanceView) bool {
+		ignoresDrain := !isManaged && n.State == InstanceRunning && n.Shutdown == nil
+		return !n.IsTakenAway() || ignoresDrain
+	}
+	nodes := v.nodesThatMayRun(p)
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, isAvailable)
+}
+
+// dependencyAwaitsReturn reports whether a dependency that awaits a planned return blocks a process. info may be nil.
+func (v *View) dependencyAwaitsReturn(info *ProcessInfo, maxWaits int) bool {
+	return info != nil && info.BlockedBy != "" && v.awaitsReturn(process.ParseNamespec(info.BlockedBy), maxWaits-1)
+}
+
+// nodesThatMayRun returns the members that have the process and that its rules allow, whether or not they are up.
+func (v *View) nodesThatMayRun(p *ProcessView) []*InstanceView {
+	isManaged := v.Application(p.Namespec.Group).Rules.Managed
+	return matching(v.Instances, func(n *InstanceView) bool {
+		info := p.At(n.Identifier)
+		if info == nil || info.Disabled || n.hasLeftForGood() {
+			return false
+		}
+		return !isManaged || v.fitsRules(p, n)
+	})
+}
+
+func (n *InstanceView) hasLeftForGood() bool {
+	return n.DownReason.Kind == HasLeft || n.DownReason.Kind == WasRevoked
+}
+
+// replicasAwaitReturn reports whether a program lacks replicas, and each of them awaits a planned return.
+func (v *View) replicasAwaitReturn(p *ProgramView, maxWaits int) bool {
+	missing, unplaced := 0, 0
+	for _, r := range p.RegularReplicas() {
+		if r.IsStopped || r.Progress == ReplicaReady {
+			continue
+		}
+		missing++
+		switch n := v.Instance(r.Identifier); {
+		case n == nil:
+			unplaced++
+		case n.Shutdown == nil && !v.dependencyAwaitsReturn(r.Info, maxWaits):
+			return false
+		}
+	}
+	return missing > 0 && (unplaced == 0 || v.haveRoomAfterReturn(p, unplaced))
+}
+
+// haveRoomAfterReturn reports whether the nodes that were taken away are the only ones that may take more replicas of a
+// program, and have room for so many.
+func (v *View) haveRoomAfterReturn(p *ProgramView, count int) bool {
+	limit := p.Options.MaxPerNode
+	away := 0
+	for _, identifier := range p.eligibleNodes {
+		n := v.Instance(identifier)
+		if n == nil || n.hasLeftForGood() || !p.Data.Admits(n.Nick) {
+			continue
+		}
+		held := matching(p.Replicas, func(r ReplicaView) bool { return r.Identifier == identifier && !r.IsStopped })
+		isFull := limit > 0 && len(held) >= limit
+		switch {
+		case isFull:
+		case n.IsTakenAway():
+			away++
+		default:
+			return false
+		}
+	}
+	return away > 0 && (limit == 0 || count <= away*limit)
+}
