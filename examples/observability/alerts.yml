@@ -28,14 +28,18 @@ groups:
           description: 'About {{ $value | humanize }} restarts in a quarter of an hour.'
 
       - alert: SupvisorsApplicationFailure
-        expr: max by (job, application) (supvisors_application_failure{severity="major"}) == 1
+        expr: >
+          max by (job, application) (supvisors_application_failure{severity="major"}) == 1
+          unless on (job, application) time() - supvisors_application_planned_outage_time_seconds < 600
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: The application {{ $labels.application }} lacks a program that it requires
 
       - alert: SupvisorsReplicasDegraded
-        expr: max by (job, application, program) (supvisors_replicas_desired - supvisors_replicas_running) > 0
+        expr: >
+          max by (job, application, program) (supvisors_replicas_desired - supvisors_replicas_running) > 0
+          unless on (job, application) time() - supvisors_application_planned_outage_time_seconds < 600
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -188,7 +192,9 @@ groups:
   - name: daemon
     rules:
       - alert: SupvisorsProblem
-        expr: max by (job, application, check) (supvisors_problems_open{severity="error"}) > 0
+        expr: >
+          max by (job, application, check) (supvisors_problems_open{severity="error"}) > 0
+          unless on (job, application) time() - supvisors_application_planned_outage_time_seconds < 600
         for: 2m
         labels: {severity: warning}
         annotations:

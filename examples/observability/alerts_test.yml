@@ -47,6 +47,31 @@ tests:
       - {expr: *firing, eval_time: 5m, exp_samples: []}
       - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="SupvisorsReplicasDegraded"}', value: 1}]}
       - {expr: *firing, eval_time: 9m, exp_samples: []}
+  - name: an application whose node does not return from planned work
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_application_planned_outage_time_seconds{job="supvisors", instance="a", application="a"}', values: '_ 30x20'}
+      - {series: 'supvisors_application_failure{job="supvisors", instance="a", application="a", severity="major"}', values: '0 1x20'}
+      - {series: 'supvisors_problems_open{job="supvisors", instance="a", application="a", check="fatal", severity="error"}', values: '_ 1x20'}
+      - {series: 'supvisors_replicas_desired{job="supvisors", instance="a", application="a", program="p"}', values: '1x21'}
+      - {series: 'supvisors_replicas_running{job="supvisors", instance="a", application="a", program="p"}', values: '1 0x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 11m, exp_samples: []}
+      - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="SupvisorsApplicationFailure"}', value: 1}]}
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="SupvisorsApplicationFailure"}', value: 1}
+          - {labels: '{alertname="SupvisorsProblem"}', value: 1}
+          - {labels: '{alertname="SupvisorsReplicasDegraded"}', value: 1}
+  - name: an application that fails during the planned outage of another
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_application_planned_outage_time_seconds{job="supvisors", instance="a", application="a"}', values: '_ 30x5'}
+      - {series: 'supvisors_application_failure{job="supvisors", instance="a", application="a", severity="major"}', values: '0 1x5'}
+      - {series: 'supvisors_application_failure{job="supvisors", instance="a", application="b", severity="major"}', values: '0 1x5'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="SupvisorsApplicationFailure"}', value: 1}]}
   - name: a node that cannot be scraped
     interval: 1m
     input_series:

@@ -14,6 +14,7 @@ func duringReboot() snapshot {
 	facts := everything()
 	absent := facts.view.Instances[2]
 	absent.DownReason.Kind, absent.TickAt = cluster.WasShutDown, epoch
+	facts.problems.Problems = append(facts.problems.Problems, awaitingReturn("shop", epoch))
 	return facts
 }
 

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 )
@@ -21,6 +22,29 @@ func TestProblems(t *testing.T) {
 		`supvisors_problems_open{application="",check="disk",severity="warning"}`:   1,
 	})
 	expect(t, "supvisors_problems_complete", got, map[string]float64{"supvisors_problems_complete": 0})
+}
+
+func awaitingReturn(app string, since time.Time) doctor.Problem {
+	return doctor.Problem{Severity: doctor.Error, Check: doctor.Fatal, App: app, Since: since, AwaitsPlannedReturn: true}
+}
+
+func TestPlannedOutages(t *testing.T) {
+	facts := everything()
+	facts.problems.Problems = []doctor.Problem{
+		awaitingReturn("shop", epoch.Add(time.Minute)),
+		awaitingReturn("shop", epoch),
+		{Severity: doctor.Warning, Check: doctor.Degraded, App: "shop"},
+		awaitingReturn("crashed", epoch),
+		{Severity: doctor.Error, Check: doctor.Fatal, App: "crashed"},
+		awaitingReturn("lost", epoch),
+		{Severity: doctor.Error, Check: doctor.Missing, Name: "blog:db", Since: epoch, AwaitsPlannedReturn: true},
+		{Severity: doctor.Error, Check: doctor.Lost, Consequences: []doctor.Problem{{Severity: doctor.Error, App: "lost"}}},
+	}
+	got := own(t, scrape(t, newMetrics(func() snapshot { return facts }, silent())))
+	expect(t, "supvisors_application_planned", got, map[string]float64{
+		`supvisors_application_planned_outage_time_seconds{application="shop"}`: 1_700_000_000.5,
+		`supvisors_application_planned_outage_time_seconds{application="blog"}`: 1_700_000_000.5,
+	})
 }
 
 func TestProblemsBeforeFirstList(t *testing.T) {

@@ -13,6 +13,7 @@ const (
 	credentialExpiry
 	credentialExpiring
 	openProblems
+	plannedOutage
 	problemsComplete
 
 	processes

@@ -80,6 +80,13 @@ var table = [families]definition{
 		labels: []string{"application", "check", "severity"},
 		help:   "Number of problems that doctor lists for the whole cluster.",
 	},
+	plannedOutage: {
+		name:   "supvisors_application_planned_outage_time_seconds",
+		kind:   gauge,
+		labels: ofApplication,
+		help: "Unix time since which the application lacks nodes that users have drained or shut down; " +
+			"present only while it has no other error. The label is empty for the problems that are counted without one.",
+	},
 	problemsComplete: {
 		name: "supvisors_problems_complete",
 		kind: gauge,
