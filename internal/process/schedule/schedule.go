@@ -33,7 +33,7 @@ func (s *Schedule) Next(after time.Time) time.Time {
 	// Evaluate the cron expression separately for each period in which the zone has a constant UTC offset.
 	for period := after.In(s.zone); ; {
 		_, offset := period.Zone()
-		begin, end := period.ZoneBounds()
+		begin, end := findZoneBounds(period)
 		next := s.table.Next(after.In(time.FixedZone("", offset)))
 		switch {
 		case next.IsZero():
@@ -50,6 +50,16 @@ func (s *Schedule) Next(after time.Time) time.Time {
 			return next.In(s.zone)
 		}
 	}
+}
+
+// findZoneBounds is like [time.Time.ZoneBounds], but the end is always zero or after t. Before Go 1.26.12, that method
+// ends a leap year a day early (https://go.dev/issue/81583), and Next would never get past that day.
+func findZoneBounds(t time.Time) (begin, end time.Time) {
+	begin, end = t.ZoneBounds()
+	for !end.IsZero() && !end.After(t) {
+		end = end.Add(24 * time.Hour)
+	}
+	return begin, end
 }
 
 // offsetChange returns how far the time zone moves its clock forward at the given time.
