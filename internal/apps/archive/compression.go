@@ -12,7 +12,6 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
-	"github.com/ulikunitz/xz"
 )
 
 // maxWindow bounds the memory of zstd and xz. It is the limit of the command zstd without --long, and twice what
@@ -80,23 +79,6 @@ func decompress(ctx context.Context, file *os.File) (io.ReadCloser, error) {
 		return decompressXZ(ctx, file)
 	}
 	return io.NopCloser(newFileReader(ctx, file)), nil
-}
-
-func decompressXZ(ctx context.Context, file *os.File) (io.ReadCloser, error) {
-	if err := checkXZ(newFileReader(ctx, file)); err != nil {
-		return nil, err
-	}
-	info, err := file.Stat()
-	if err != nil {
-		return nil, err
-	}
-	// The format allows padding, but only in multiples of xzAlignment.
-	missing := (xzAlignment - info.Size()%xzAlignment) % xzAlignment
-	decoder, err := xz.NewReader(bufio.NewReader(appendZeros(newFileReader(ctx, file), int(missing))))
-	if err != nil {
-		return nil, damagedError(err)
-	}
-	return io.NopCloser(decoder), nil
 }
 
 // newFileReader reads a file from its beginning until ctx ends. It does not move the offset of the file.
