@@ -94,7 +94,7 @@ func isUnfinished(verdict plan.Verdict) bool {
 		return false
 	case len(step.UpOn) > 0, IsStartPending(verdict):
 		return true
-	case step.IsDone, step.IsDisabled, step.Want == plan.WantFinished:
+	case step.HasDoneItsWork(), step.IsDisabled:
 		return false
 	case step.Phase == plan.PhaseFailed, verdict.Reason == plan.StoppedByUser:
 		return step.HoldsUp
