@@ -49,7 +49,8 @@ func (i *InetServer) securityOptions(s *section) []option {
 		newOption("tokens_only", "false",
 			"require a login from every client, including local ones, even while no user or token exists",
 			&i.TokensOnly, ini.Bool),
-		newOption("certfile", "tls/node.crt", "the server's certificate, which turns on TLS; requires keyfile",
+		newOption("certfile", "tls/node.crt", "the server's certificate, which turns on TLS; requires keyfile. "+
+			"Let a renewal hook run supervisorctl upgrade, which loads the new certificate and restarts no program",
 			&i.CertFile, s.resolvePath).withoutDefault(),
 		newOption("keyfile", "tls/node.key", "the private key of the certificate", &i.KeyFile, s.resolvePath).
 			withoutDefault(),

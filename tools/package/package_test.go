@@ -209,3 +209,21 @@ func longFlags(text, prefix string) []string {
 	slices.Sort(names)
 	return names
 }
+
+func TestSourcesNameTheMozillaModules(t *testing.T) {
+	to := t.TempDir()
+	for range 2 { // Each architecture adds its modules.
+		if err := copyLicences("../..", to, nil, []string{"./supvisors"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	sources, err := os.ReadFile(filepath.Join(to, "SOURCES"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"Mozilla Public License", "github.com/hashicorp/memberlist@v"} {
+		if got := bytes.Count(sources, []byte(want)); got != 1 {
+			t.Errorf("SOURCES has %q %d times, want once:\n%s", want, got, sources)
+		}
+	}
+}

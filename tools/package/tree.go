@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -81,23 +82,25 @@ func copyLicences(root, to string, env, programs []string) error {
 		return err
 	}
 	seen := map[string]bool{}
+	var modules []string
 	for packages := json.NewDecoder(strings.NewReader(string(list))); ; {
 		var p struct {
 			Dir      string
 			Standard bool
 			Module   struct {
-				Path, Dir string
-				Main      bool
+				Path, Version, Dir string
+				Main               bool
 			}
 		}
 		if err := packages.Decode(&p); errors.Is(err, io.EOF) {
-			return nil
+			return addSources(filepath.Join(to, "SOURCES"), modules)
 		} else if err != nil {
 			return err
 		}
 		if p.Standard || p.Module.Main {
 			continue
 		}
+		modules = append(modules, p.Module.Path+"@"+p.Module.Version)
 		for dir := p.Dir; !seen[dir]; dir = filepath.Dir(dir) {
 			seen[dir] = true
 			below := strings.TrimPrefix(dir, p.Module.Dir)
@@ -109,6 +112,25 @@ func copyLicences(root, to string, env, programs []string) error {
 			}
 		}
 	}
+}
+
+// sourcesNotice begins the file SOURCES. Section 3.2 of the Mozilla Public License requires it.
+const sourcesNotice = `The programs contain the Go modules below, without changes. Most of those from
+github.com/hashicorp are under the Mozilla Public License 2.0, whose text is in their folders.
+The source code of each module is at https://pkg.go.dev/MODULE@VERSION, and
+"go mod download -json MODULE@VERSION" fetches it.
+
+`
+
+// addSources adds modules to the file that says where their source code is. Each architecture may link other modules.
+func addSources(path string, modules []string) error {
+	before, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	modules = append(modules, strings.Fields(strings.TrimPrefix(string(before), sourcesNotice))...)
+	slices.Sort(modules)
+	return os.WriteFile(path, []byte(sourcesNotice+strings.Join(slices.Compact(modules), "\n")+"\n"), 0o644)
 }
 
 // copyGoLicence copies the licence of the standard library. Homebrew moves that file into the parent of GOROOT.
