@@ -10,9 +10,9 @@ import (
 // A process awaits a planned return if it is down because users have drained or shut down every node that may run it,
 // or if it waits for such a process. This file decides that. It only delays alerts, and changes no start or stop.
 
-// maxWaitChain limits how many waits are followed. The nodes report their waits at different times, so the reports may
-// form a cycle for a moment.
-const maxWaitChain = 16
+// returnResults caches the results of awaitsReturn during one query. Without the cache, a chain of dependencies would
+// take exponential time, because every node may report the same dependency.
+type returnResults map[process.Namespec]bool
 
 // IsTakenAway reports whether a user has drained the node, or has shut it down or restarted it. A node that has not
 // returned in time is lost instead, unless it is drained.
@@ -43,15 +43,22 @@ func (v *View) HasRegainedNode(p *ProcessView) bool {
 // AwaitsPlannedReturn reports whether a process, or a program with replicas, awaits a planned return. The view should
 // have its verdicts.
 func (v *View) AwaitsPlannedReturn(name process.Namespec) bool {
-	return slices.ContainsFunc(v.Instances, (*InstanceView).IsTakenAway) && v.awaitsReturn(name, maxWaitChain)
+	return slices.ContainsFunc(v.Instances, (*InstanceView).IsTakenAway) && v.awaitsReturn(name, returnResults{})
 }
 
-func (v *View) awaitsReturn(name process.Namespec, maxWaits int) bool {
-	if maxWaits == 0 {
-		return false
+func (v *View) awaitsReturn(name process.Namespec, results returnResults) bool {
+	if _, isVisited := results[name]; !isVisited {
+		// The nodes report their dependencies at different times, so the reports may form a cycle for a moment. This
+		// preliminary result ends such a cycle.
+		results[name] = false
+		results[name] = v.computeAwaitsReturn(name, results)
 	}
+	return results[name]
+}
+
+func (v *View) computeAwaitsReturn(name process.Namespec, results returnResults) bool {
 	if program, _ := v.FindReplicas(name); program != nil {
-		return v.replicasAwaitReturn(program, maxWaits)
+		return v.replicasAwaitReturn(program, results)
 	}
 	p := v.Process(name)
 	if p == nil {
@@ -61,9 +68,9 @@ func (v *View) awaitsReturn(name process.Namespec, maxWaits int) bool {
 		return true
 	}
 	if verdict := v.Verdict(p); verdict.Reason == plan.Halted && verdict.Blocker != nil {
-		return v.awaitsReturn(verdict.Blocker.Name, maxWaits-1)
+		return v.awaitsReturn(verdict.Blocker.Name, results)
 	}
-	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return v.dependencyAwaitsReturn(at.Info, maxWaits) })
+	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return v.dependencyAwaitsReturn(at.Info, results) })
 }
 
 // hasOnlyNodesTakenAway reports whether users have taken away every node that may run a process.
@@ -78,8 +85,8 @@ func (v *View) hasOnlyNodesTakenAway(p *ProcessView) bool {
 }
 
 // dependencyAwaitsReturn reports whether a dependency that awaits a planned return blocks a process. info may be nil.
-func (v *View) dependencyAwaitsReturn(info *ProcessInfo, maxWaits int) bool {
-	return info != nil && info.BlockedBy != "" && v.awaitsReturn(process.ParseNamespec(info.BlockedBy), maxWaits-1)
+func (v *View) dependencyAwaitsReturn(info *ProcessInfo, results returnResults) bool {
+	return info != nil && info.BlockedBy != "" && v.awaitsReturn(process.ParseNamespec(info.BlockedBy), results)
 }
 
 // nodesThatMayRun returns the members that have the process and that its rules allow, whether or not they are up.
@@ -99,7 +106,7 @@ func (n *InstanceView) hasLeftForGood() bool {
 }
 
 // replicasAwaitReturn reports whether a program lacks replicas, and each of them awaits a planned return.
-func (v *View) replicasAwaitReturn(p *ProgramView, maxWaits int) bool {
+func (v *View) replicasAwaitReturn(p *ProgramView, results returnResults) bool {
 	missing, unplaced := 0, 0
 	for _, r := range p.RegularReplicas() {
 		if r.IsStopped || r.Progress == ReplicaReady {
@@ -109,7 +116,7 @@ func (v *View) replicasAwaitReturn(p *ProgramView, maxWaits int) bool {
 		switch n := v.Instance(r.Identifier); {
 		case n == nil:
 			unplaced++
-		case n.Shutdown == nil && !v.dependencyAwaitsReturn(r.Info, maxWaits):
+		case n.Shutdown == nil && !v.dependencyAwaitsReturn(r.Info, results):
 			return false
 		}
 	}

@@ -89,3 +89,16 @@ func TestReplicasAwaitPlannedReturn(t *testing.T) {
 		}
 	}
 }
+
+// The test does not end if the query follows every path through the reports of the nodes.
+func TestPlannedReturnVisitsEachDependencyOnce(t *testing.T) {
+	v := viewOfNodes([3]InstanceView{nodeDrained, nodeUp, nodeUp})
+	web := &ProcessView{Namespec: process.ParseNamespec("shop:web")}
+	for range 100 {
+		web.Infos = append(web.Infos, ProcessAt{Identifier: "n2", Info: &ProcessInfo{BlockedBy: "shop:web"}})
+	}
+	v.Applications = []*ApplicationView{{Name: "shop", Processes: []*ProcessView{web}}}
+	if v.AwaitsPlannedReturn(web.Namespec) {
+		t.Error("a cycle of dependencies awaits a planned return")
+	}
+}
