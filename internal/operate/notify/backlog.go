@@ -8,12 +8,17 @@ import (
 	"github.com/supvisors/supvisors/internal/state/history"
 )
 
-// maxEvents is the maximum number of records in a message. Further records are only counted.
-const maxEvents = 50
+const (
+	// maxEvents is the maximum number of records in a message. Further records are only counted.
+	maxEvents = 50
+	// maxKeptEvents is the maximum number of records in a batch. It exceeds the number of nodes in a large cluster, so
+	// that [lossCheck] can remove the loss of each node from a backlog.
+	maxKeptEvents = 1000
+)
 
 // batch holds the events of one message.
 type batch struct {
-	// records has at most maxEvents of the events.
+	// records has at most maxKeptEvents of the events.
 	records []event
 	// count is the number of all events, including those that records has no room for.
 	count int
@@ -29,9 +34,9 @@ func (b *batch) addEvent(r event) {
 	for r.Kind != history.Refused && at > 0 && b.records[at-1].Kind == history.Refused {
 		at--
 	}
-	if at < maxEvents {
+	if at < maxKeptEvents {
 		b.records = slices.Insert(b.records, at, r)
-		b.records = b.records[:min(len(b.records), maxEvents)]
+		b.records = b.records[:min(len(b.records), maxKeptEvents)]
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/state/history"
 )
 
@@ -20,5 +21,17 @@ func TestRefusalsDoNotPushFailuresOutOfMessage(t *testing.T) {
 	}
 	if got := len(m.Events); got != maxEvents {
 		t.Errorf("got %d events, want %d", got, maxEvents)
+	}
+}
+
+func TestLossesOfLargeClusterCanBeRemoved(t *testing.T) {
+	var waiting backlog
+	for range 99 {
+		waiting.fresh.add(history.Record{Kind: history.Master, Alarm: config.NotifyNodeLost})
+	}
+	waiting.fresh.add(history.Record{Kind: history.Process, Text: "db is FATAL"})
+	waiting.remove(isLoss)
+	if got, want := newMessage("n1", waiting.fresh, plainFormat).Text, "n1: db is FATAL"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

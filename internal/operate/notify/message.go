@@ -38,6 +38,7 @@ var (
 
 // newMessage lists as many events as fit into maxText, and counts the rest.
 func newMessage(node string, b batch, format textFormat) message {
+	b.records = b.records[:min(len(b.records), maxEvents)]
 	// A message about problems begins with the first one, because a chat shows that line as the preview.
 	text, command := "", "doctor"
 	if len(b.records) == 0 || b.records[0].Problem == nil {
