@@ -69,6 +69,8 @@ func (t *tracker) observe(problems []doctor.Problem, now time.Time) (due []docto
 		case !now.Before(entry.deadline):
 			*entry = trackedProblem{reportedText: problem.Problem}
 			due = append(due, problem)
+		default: // The deadline may come from a quiet period that no longer excuses the problem.
+			entry.deadline = timespec.Earlier(entry.deadline, now.Add(t.delay))
 		}
 	}
 	slices.SortFunc(due, doctor.Compare)
