@@ -14,8 +14,8 @@ import (
 // take exponential time, because every node may report the same dependency.
 type returnResults map[process.Namespec]bool
 
-// IsTakenAway reports whether a user has drained the node, or has shut it down or restarted it. A node that has not
-// returned in time is lost instead, unless it is drained.
+// IsTakenAway reports whether a user has drained, shut down or restarted the node. It returns false for a node that
+// counts as lost because it has not returned in time, unless that node is also drained.
 func (n *InstanceView) IsTakenAway() bool {
 	switch n.DownReason.Kind {
 	case HasLeft, WasRevoked:
@@ -123,8 +123,8 @@ func (v *View) replicasAwaitReturn(p *ProgramView, results returnResults) bool {
 	return missing > 0 && (unplaced == 0 || v.haveRoomAfterReturn(p, unplaced))
 }
 
-// haveRoomAfterReturn reports whether the nodes that were taken away are the only ones that may take more replicas of a
-// program, and have room for so many.
+// haveRoomAfterReturn reports whether only the nodes that were taken away may take more replicas of a program, and
+// whether those nodes have room for count replicas.
 func (v *View) haveRoomAfterReturn(p *ProgramView, count int) bool {
 	limit := p.Options.MaxPerNode
 	away := 0

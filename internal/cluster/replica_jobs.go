@@ -12,9 +12,9 @@ func (l *layout) awaitsEarlierRun(r *replica) bool {
 	})
 }
 
-// awaitsRetiredRun reports whether the schedule of an app's job with one replica cannot begin yet, because a removed job
-// of that kind still finishes a run. It may be the same job under an old name, and its run outlasts the roll-out that
-// has kept the two apart. A job whose schedule has begun on any node is not its successor.
+// awaitsRetiredRun reports whether a new job with one replica must wait, because a removed job of the same app, also with
+// one replica, is still running. The removed job may be the same job under its old name, and its run can outlast the
+// roll-out. A job whose schedule has begun on any node is not new, and never waits.
 func (s *replicaScheduler) awaitsRetiredRun(l *layout) bool {
 	isScheduled := func(r *replica) bool {
 		return slices.ContainsFunc(r.copies, func(h *replicaCopy) bool { return h.info != nil && h.info.NextRun != 0 })

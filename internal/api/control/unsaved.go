@@ -17,7 +17,8 @@ import (
 // concurrent use.
 type RequestLog struct {
 	mu sync.Mutex
-	// byNode has the processes and whole groups that each node was asked to start or stop. The key of the server is "".
+	// byNode has the processes and whole groups that each node was asked to start or stop. The key "" stands for
+	// the node to which the client is connected.
 	byNode map[string]map[process.Namespec]bool
 }
 
@@ -84,8 +85,8 @@ func (l *RequestLog) Wrap(call CallFunc) CallFunc {
 	}
 }
 
-// DescribeUnsaved returns a sentence for each node that has a recorded request only in memory. It leaves out a node
-// that does not answer, or has an earlier release. The calls of Record must have ended.
+// DescribeUnsaved returns a warning for each node that could not write a recorded request to disk. It omits a node that
+// does not respond or runs an earlier release. It must not be called concurrently with Record.
 func (l *RequestLog) DescribeUnsaved(ctx context.Context, call CallFunc) (sentences []string) {
 	if len(l.byNode) == 0 {
 		return nil
@@ -113,7 +114,7 @@ func (l *RequestLog) DescribeUnsaved(ctx context.Context, call CallFunc) (senten
 	return slices.Compact(sentences) // A command may have called the server by its name too.
 }
 
-// isTarget reports whether targets has a process or a whole group, by itself or as a part of a wider request.
+// isTarget reports whether targets includes the named process or group: by its name, by its group, or as allProcesses.
 func isTarget(targets map[process.Namespec]bool, name string) bool {
 	spec := process.ParseNamespec(name)
 	return targets[spec] || targets[process.Namespec{Group: spec.Group}] || targets[allProcesses]

@@ -8,9 +8,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// RestsOnAbsence reports whether a node has concluded the problem from what it does not see, such as another node or a
-// running copy. A node that is cut off finds such problems although the cluster may be well. Any other problem was
-// observed, such as a crash or a full disk.
+// RestsOnAbsence reports whether a node has inferred the problem because it cannot see another node or a running
+// process. A node that is cut off finds such problems even if the cluster is healthy. All other problems, such as a
+// crash or a full disk, were observed directly.
 func (p Problem) RestsOnAbsence() bool {
 	switch {
 	case p.LacksNode, p.IsNodeLost:
@@ -27,12 +27,13 @@ func (p Problem) RestsOnAbsence() bool {
 	return p.Check.Traits().restsOnAbsence
 }
 
-// markPlannedWork sets AwaitsPlannedReturn in the problems of a process. Planned work excuses no missed run of a job,
-// because that work stays undone after the return.
+// markPlannedWork sets AwaitsPlannedReturn in the problems of a process. It skips the missed run of a job, because the
+// return of the node does not make up for that run.
 func markPlannedWork(v *cluster.View, name process.Namespec, found []Problem) {
 	for i := range found {
 		p := &found[i]
-		p.AwaitsPlannedReturn = p.RestsOnAbsence() && p.Check != Missed && v.AwaitsPlannedReturn(name)
+		isExcusable := p.RestsOnAbsence() && p.Check != Missed
+		p.AwaitsPlannedReturn = isExcusable && v.AwaitsPlannedReturn(name)
 	}
 }
 

@@ -371,8 +371,8 @@ var checkTable = []struct {
 		{
 			Check: Kernel,
 			Meaning: "The kernel, a sandbox or a system call filter refuses a feature: subreaper, `clone`, `/proc`, " +
-				"`memfd_create` or inotify, and in a cluster timerfd or netlink. Or a limit of inotify keeps " +
-				"`restart_on_change` from working.",
+				"`memfd_create` or inotify, and in a cluster timerfd or netlink. The check also warns if " +
+				"`restart_on_change` does not work because an inotify limit was reached.",
 			Remedy: "Allow the feature or raise the limit, unless you do not need the functionality that the problem names.",
 		},
 		{

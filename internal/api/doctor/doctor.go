@@ -51,14 +51,15 @@ type Problem struct {
 	// recovery.
 	Urgent bool `json:"urgent,omitempty" xmlrpc:"-"`
 
-	// IsNodeLost is true if a process counts as failed only because its node is lost.
+	// IsNodeLost is true if a process counts as failed only because its node is lost. It is also true if a suitable
+	// node has just returned, and the cluster has not tried to start the process there yet.
 	IsNodeLost bool `json:"-" xmlrpc:"-"`
 	// LacksNode is true if a process or an app is down only because no node can take it.
 	LacksNode bool `json:"lacks_node,omitempty" xmlrpc:"-"`
 	// AwaitsPlannedReturn is true if users have drained or shut down the nodes that a process or an app needs. It delays
 	// the alert, and changes nothing else.
 	AwaitsPlannedReturn bool `json:"awaits_planned_return,omitempty" xmlrpc:"-"`
-	// IsOutsider is true if the problem is that its node was removed or excluded from the cluster.
+	// IsOutsider marks the problem which says that the reporting node was removed or excluded from the cluster.
 	IsOutsider bool `json:"-" xmlrpc:"-"`
 	// IsBehindStep is true if a start of the affected process alone would pass a step. See [AdviseOnSteps].
 	IsBehindStep bool `json:"-" xmlrpc:"-"`

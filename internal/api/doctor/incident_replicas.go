@@ -107,8 +107,8 @@ func (in *incident) describeReplicas(p *Problem) {
 }
 
 // adviseMove adds the options that move a flapping replica off its node, if another node could take the replica.
-// A program that recycles itself gets no such advice: restart_limit counts its expected exits too, and would make it
-// FATAL on every node.
+// A program that exits on purpose in order to be restarted gets no such advice. restart_limit counts expected exits too,
+// and would make the program FATAL on every node.
 func (in *incident) adviseMove(p *Problem) {
 	first := in.findings[0]
 	r := in.findReplica(first.Name, first.At)

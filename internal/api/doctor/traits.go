@@ -19,7 +19,7 @@ type Traits struct {
 	isClusterWide bool
 	// needsCluster is true if only a member of a cluster can have the problem.
 	needsCluster bool
-	// restsOnAbsence is the usual result of [Problem.RestsOnAbsence].
+	// restsOnAbsence is the result of [Problem.RestsOnAbsence] if none of its special cases applies.
 	restsOnAbsence bool
 	// stage is set if [Fold] makes the problems part of the incident of their program.
 	stage incidentStage

@@ -33,6 +33,6 @@ func DescribeUnsavedTokens(node string) string {
 }
 
 func describeUnsaved(node, change string) string {
-	return fmt.Sprintf("%s cannot write %s to disk, so it may not survive a restart; supervisorctl doctor says why",
-		node, change)
+	return fmt.Sprintf("%s cannot write %s to disk, so that change may not survive a restart; "+
+		"supervisorctl doctor shows the cause", node, change)
 }

@@ -87,7 +87,7 @@ func (d *driver) orderAroundExclusive(t *draftOrder, first string) {
 		d.redraftReplicas(t)
 		for turn, node := range t.Nodes {
 			if owners[node] != nil && slices.ContainsFunc(t.Nodes[:turn], t.startsSuccessor) {
-				t.addOverlapWarning(node, owners[node], "other programs need the successor before this node changes")
+				t.addOverlapWarning(node, owners[node], "other programs need the new program before this node is updated")
 			}
 		}
 	default:
@@ -197,8 +197,8 @@ func (t *draftOrder) warnOfEarlySuccessor(changes sequenceChanges) {
 	}
 }
 
-// warnOfOlderNodes adds a warning for each old exclusive program whose own node or Master runs a release that keeps
-// only the replicas of one group apart.
+// warnOfOlderNodes warns that an old exclusive program may overlap with its successor, if its node or the Master runs an
+// earlier release. Such a release prevents an overlap only between replicas of the same group.
 func (t *draftOrder) warnOfOlderNodes(v *cluster.View, master string) {
 	isOlder := func(nick string) bool {
 		return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {

@@ -79,21 +79,23 @@ func findRunningNodes(v *cluster.View, name process.Namespec, isReplicated bool)
 	return nodes
 }
 
-// undoHandover is a handover in reverse: all nodes remove the new programs, and then restore the old ones, so that
-// these run before the rollback restarts the programs that depend on them. It returns when it is this node's turn. If a
-// step fails, the rest of the rollback restores the old programs, and reports what is missing.
+// undoHandover is a handover in reverse: all nodes remove the new programs, and then restore the old programs. The old
+// programs thus run before the rollback restarts their dependents. undoHandover returns when this node's turn has come.
+// If a step fails, the rest of the rollback restores the old programs, and reports what is missing.
 func (d *driver) undoHandover(ctx context.Context, k subjectKind, r *rollout.Rollout, trial *openTrial) {
 	restored, affects := d.deps.Supervisor.Loaded(), k.affects(r.Subject.Name())
 	successors := listSuccessors(r)
 	trial.RemoveAhead(func(spec *process.Spec) bool {
 		isListed := slices.ContainsFunc(successors, func(s rollout.EarlyRemoval) bool { return s.Covers(spec) })
-		return (isListed || spec.Schedule != "" && affects(spec)) && !definesProgramOf(restored, spec)
+		isAffectedJob := spec.Schedule != "" && affects(spec)
+		return (isListed || isAffectedJob) && !definesProgramOf(restored, spec)
 	})
 	err := d.awaitPrelude(ctx, r, func(*rollout.Rollout) error { return d.checkStopped(r, successors) })
 	if err == nil {
 		trial.RestoreAhead(func(spec *process.Spec) bool {
 			startsAtOnce := spec.Replica == nil && !d.isManaged(spec.Namespec())
-			return d.isRemovedEarly(r, spec) && !(startsAtOnce && len(spec.Dependencies) > 0)
+			mayStartTooEarly := startsAtOnce && len(spec.Dependencies) > 0
+			return d.isRemovedEarly(r, spec) && !mayStartTooEarly
 		})
 	}
 	d.watchPhase(ctx, r, func(_ *snapshot, latest *rollout.Rollout) bool {

@@ -12,9 +12,10 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// A new dependency must run before the first turn ends, and must never run beside a predecessor on any node. A handover
-// achieves both: all nodes remove the old programs before the first turn. This file plans it, and handover.go carries
-// it out.
+// A roll-out updates the nodes one after another, and the update of one node is its turn. A new dependency must be
+// running before the first turn ends. It must also never run at the same time as a predecessor, which is a removed
+// program that it may replace. A handover meets both requirements: all nodes remove the old programs before the first
+// turn. This file plans the handover, and handover.go carries it out.
 
 // mayHandOver reports whether the prelude may remove the predecessors. A failed roll-out then leaves them down until its
 // rollback. That is the usual price of replacing an exclusive program, and "apply --back" pays it too, because it must
@@ -86,8 +87,8 @@ func (t *draftOrder) findNodes(matches func(preflightResult) bool) []string {
 	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool { return !matches(t.preflights[node]) })
 }
 
-// A replicaNeed says that a turn judges a process that depends on a new replicated program. Unlike other dependencies,
-// such a program starts only in the turn of its own node.
+// A replicaNeed pairs a new replicated program with a dependent process whose start the roll-out checks. Unlike other
+// dependencies, a replicated program cannot start early: each replica starts in the turn of its own node.
 type replicaNeed struct{ dependent, dependency *placedProcess }
 
 func (s *setProcesses) listReplicaNeeds() (needs []replicaNeed) {
@@ -139,11 +140,11 @@ func (d *driver) orderForHandover(t *draftOrder, needs []replicaNeed, first stri
 			continue
 		}
 		node := t.Nodes[t.findStartingTurn(need.dependency)]
-		advice := "let one node run all new replicas that other programs depend on"
+		advice := "allow one node to run a replica of each new program that other programs depend on"
 		if first != "" {
 			advice = "omit --first"
 		}
 		t.errors.add(t.Nodes[0], need.dependent.Process.String()+" would wait in vain for "+
-			need.dependency.Process.String()+", which starts only when "+node+" changes: "+advice)
+			need.dependency.Process.String()+", which starts only when "+node+" is updated: "+advice)
 	}
 }

@@ -56,7 +56,7 @@ func describeUnstarted(r *rollout.Request, unstarted []rollout.Addition, node st
 	case !slices.ContainsFunc(unstarted, func(a rollout.Addition) bool { return !a.IsDependency }):
 		summary += ", and which other programs name in depends_on"
 	case r.To.Restores != 0: // The user cannot edit the files of an earlier set.
-		summary += ". Only the programs that depends_on names start early"
+		summary += ". A new program starts early only if another program lists it in depends_on"
 	default:
 		summary += ". If the failed program needs a new program, list that program in its depends_on"
 	}

@@ -43,8 +43,8 @@ func (h *host) requestCertificate(token certs.Token, attempt string) (enroll.Adm
 	return admission, nil
 }
 
-// locateName adds the line that sets the host's name to a refusal of that name. On a cloned host, an earlier join has
-// written that line, often to a file that the user has never opened.
+// locateName extends the error about a name conflict with the file and line that set the host's name. On a cloned host,
+// an earlier join has written that line, often to a file that the user has never opened.
 func (h *host) locateName(err error) error {
 	_, isConflict := errors.AsType[enroll.ConflictError](err)
 	value, isSet := h.cfg.Document().Lookup(daemonSection, "identifier")

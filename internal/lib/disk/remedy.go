@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// Remedy returns the advice for a failed write, as a clause in the imperative. It takes the text of the error, and
-// looks for the system's own words in it, because other nodes and earlier binaries pass on nothing else.
+// Remedy returns the advice for a failed write, as a clause in the imperative. It searches the text of the error for
+// the message of an errno, because other nodes and earlier releases send only that text.
 func Remedy(failure string) string {
 	has := func(errno syscall.Errno) bool { return strings.Contains(failure, errno.Error()) }
 	switch {

@@ -6,4 +6,7 @@
 //
 // Both types are strings underneath, so they can be compared and their zero value means "not set". Package fmt cannot
 // call the methods of an unexported struct field, so do not print a struct that keeps a secret in such a field.
+//
+// A [Hider] masks known values in text from other sources, such as the output of a program. [FindPasswords] finds the
+// passwords in an environment for that purpose.
 package secret

@@ -21,8 +21,8 @@ type Hider struct {
 }
 
 // NewHider returns a Hider for values. It ignores the white space around each value, and also masks the longer lines
-// of a value on their own, because output is often handled line by line, and the password of a URL on its own. It
-// leaves the given names whole, even if a value occurs in them.
+// of a value on their own, because output is often handled line by line. If a value is a URL, its password is masked on
+// its own too. The Hider leaves the given names whole, even if a value occurs in them.
 func NewHider(values []String, names ...string) Hider {
 	var texts []string
 	for _, value := range WithEmbeddedPasswords(values) {

@@ -28,7 +28,7 @@ func IsSuspectName(name string) bool {
 	return hasSecretStem(name) && (passwordName().MatchString(name) || suspectName().MatchString(name))
 }
 
-// secretStems has a part of each name that passwordName or suspectName matches.
+// Each name that passwordName or suspectName matches contains one of the secretStems.
 var secretStems = []string{"PASS", "PW", "SECRET", "TOKEN", "KEY", "CREDENTIAL"}
 
 // hasSecretStem reports whether text may contain such a name. It is much faster than the regular expressions, which

@@ -10,7 +10,7 @@ import (
 
 var (
 	// shortPlainWord matches a password such as "postgres", "Shop" or "1234". Such a word also occurs in paths and
-	// names, where its masks would reveal it.
+	// names, so a reader could guess the password from a masked path such as /var/lib/***/data.
 	shortPlainWord = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^([A-Za-z][a-z]{0,9}|[A-Z]{1,10}|[0-9]{1,5})$`)
 	})
@@ -34,8 +34,8 @@ func FindPasswords(environment []string) (texts []String) {
 	return texts
 }
 
-// isKey reports whether a variable such as SECRET_KEY_BASE holds a generated key. Its name does not decide that, as
-// PASSWORD_FILE and TOKEN_HEADER show.
+// isKey reports whether a variable such as SECRET_KEY_BASE holds a generated key. It checks the value too, because
+// similar names such as PASSWORD_FILE and TOKEN_HEADER hold no secret.
 func isKey(name, value string) bool {
 	return IsSuspectName(name) && keyText().MatchString(value) && strings.ContainsAny(value, "0123456789")
 }

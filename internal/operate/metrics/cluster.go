@@ -43,7 +43,7 @@ func (s sink) cluster(v *cluster.View) {
 }
 
 // expectsNode reports whether this node and node i belong to the same cluster. Otherwise the state of node i is not
-// exported, because alerting rules take every state but RUNNING for a failure.
+// exported, because alerting rules treat every state except RUNNING as a failure.
 func expectsNode(v *cluster.View, i *cluster.InstanceView) bool {
 	hasRetired := i.DownReason.Kind == cluster.WasRevoked || !i.Availability.IsMember()
 	return v.Self.Availability.IsMember() && !hasRetired

@@ -84,8 +84,9 @@ var table = [families]definition{
 		name:   "supvisors_application_planned_outage_time_seconds",
 		kind:   gauge,
 		labels: ofApplication,
-		help: "Unix time since which the application lacks nodes that users have drained or shut down; " +
-			"present only while it has no other error. The label is empty for the problems that are counted without one.",
+		help: "Unix time at which the application began to wait for nodes that users have drained or shut down; " +
+			"present only while the application has no other error. An empty label matches the series of " +
+			"supvisors_problems_open that have no application.",
 	},
 	problemsComplete: {
 		name: "supvisors_problems_complete",

@@ -228,7 +228,8 @@ func (a *announcer) sendInTurn(ctx context.Context, observedAt time.Time) error 
 	return a.send(news)
 }
 
-// confirmIsolation returns nil if the notices may be sent although this node may be isolated.
+// confirmIsolation returns nil if the notices may be sent now. It checks the receiver and the peers only if this node is
+// isolated and a notice is doubted.
 func (a *announcer) confirmIsolation(ctx context.Context, due []notice) error {
 	if !a.contact.isIsolated || !slices.ContainsFunc(due, func(n notice) bool { return n.isDoubted }) {
 		return nil
@@ -240,8 +241,8 @@ func (a *announcer) confirmIsolation(ctx context.Context, due []notice) error {
 	return err
 }
 
-// isRefuted reports whether a notice was an illusion of this node: its problem is gone, and a peer that has run during
-// the isolation has not had it.
+// isRefuted reports whether a notice would be a false alert: its problem is gone, and a peer that has run throughout the
+// isolation of this node does not confirm the problem.
 func (a *announcer) isRefuted(n *notice, reports map[string]report) bool {
 	if !n.isDoubted || !n.isGone {
 		return false

@@ -12,17 +12,20 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
-// A node that misses half of its cluster or more is isolated. It cannot tell dead peers from a cut link, so it doubts
-// each problem that rests on their absence. It still sends such problems, because they may be true. But if the link was
-// cut, the receiver is often out of reach too, and the message would arrive when all is well again. Therefore:
+// A node is isolated if it cannot reach half of its cluster or more. Such a node cannot tell dead peers from a network
+// partition. A problem that the node infers from the absence of its peers is therefore called doubted. The node still
+// sends doubted problems, because they may be true. But a partition often cuts off the receiver too, and the message
+// would then arrive when all is well again. These rules prevent that false alert:
 //
 //   - An isolated node sends a doubted problem only if the receiver accepts connections, and its peers still do not.
-//   - If a peer turns out to have run all the time, the link was cut. The node then holds the doubted problems for
-//     meetingTime. It sends those that still exist, and those that all such peers have had too.
-//   - If all peers have started anew, they were really down, and the node sends what it has seen.
+//   - A peer that has run throughout the isolation is a witness, and proves that there was a partition. The node then
+//     holds the doubted problems for meetingTime. Afterwards it sends the problems that still exist, and the problems
+//     that all witnesses have had too.
+//   - If all peers have restarted, they were really down, and the node sends every problem that it has seen.
 
 const (
-	// meetingTime is how long a node whose link has returned may take to learn the state of its cluster.
+	// meetingTime is how long a node may take to learn the state of its cluster after a partition has healed. That
+	// period is called the meeting.
 	meetingTime = 30 * time.Second
 	// startTime is how long a daemon may take from its start until its peers admit it.
 	startTime = 15 * time.Second
@@ -31,9 +34,9 @@ const (
 )
 
 // errMeeting means that a message must wait, because the link to the other nodes has just returned.
-var errMeeting = errors.New("this node is about to meet its peers again")
+var errMeeting = errors.New("this node is reconnecting to its peers")
 
-// A contact follows whether this node sees its cluster. Only one goroutine may use it.
+// A contact tracks whether this node is isolated from its cluster. It is not safe for concurrent use.
 type contact struct {
 	isIsolated bool
 	// hasLostPeers is false if the node was isolated only because it had just started.
@@ -44,7 +47,7 @@ type contact struct {
 	respondsSince time.Time
 }
 
-// observe takes the present state of the nodes.
+// observe records the beginning or the end of an isolation.
 func (c *contact) observe(all nodes, now time.Time) {
 	isIsolated := all.isIsolated()
 	switch {
@@ -67,7 +70,8 @@ func (c *contact) findWitnesses(all nodes) (nicks []string) {
 	}
 	for _, i := range all.view.Instances {
 		isPeer := i.State == cluster.InstanceRunning && i.Nick != all.self
-		if isPeer && i.StartedAt().Add(startTime).Before(i.AdmittedAt) {
+		ranBeforeAdmission := i.StartedAt().Add(startTime).Before(i.AdmittedAt)
+		if isPeer && ranBeforeAdmission {
 			nicks = append(nicks, i.Nick)
 		}
 	}
@@ -83,13 +87,14 @@ func (c *contact) meetingEnd(all nodes, now time.Time) time.Time {
 	return end
 }
 
-// doubts reports whether a problem that rests on an absence may be an illusion of this node.
+// doubts reports whether this node must distrust the problems that it infers from the absence of its peers.
 func (c *contact) doubts(all nodes, now time.Time) bool {
-	return c.isIsolated || c.hasLostPeers && !c.meetingEnd(all, now).IsZero()
+	isMeetingLostPeers := c.hasLostPeers && !c.meetingEnd(all, now).IsZero()
+	return c.isIsolated || isMeetingLostPeers
 }
 
 // confirmIsolation returns nil if an isolated node may send its doubted problems now. It connects to the receiver before
-// it tries the peers, because a link that returns in between must not carry the message.
+// it tries the peers. In the opposite order, a partition that heals between the two checks would cause a false alert.
 func (p *Part) confirmIsolation(ctx context.Context, r *receiver, c *contact) error {
 	all := p.nodes()
 	if !all.isIsolated() { // The peers have returned since the last observation.

@@ -92,7 +92,7 @@ type incidents struct {
 	lastSeen map[string]time.Time
 	// quietSince has the open incidents that are known to be gone.
 	quietSince map[string]time.Time
-	// meetingEnd is that of the last observation.
+	// meetingEnd is copied from the last observation.
 	meetingEnd time.Time
 }
 

@@ -8,8 +8,9 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// A lossCheck keeps a node that was cut off from sending the event node_lost about peers that have run all the time. The
-// other side of the cut has sent the event about this node. It serves a receiver that lists its events.
+// A lossCheck prevents false node_lost events for a receiver that has the option "when". After this node was cut off,
+// the check drops the events about peers that have run throughout the partition. The receiver still learns of the
+// partition, because those peers have reported this node as lost.
 type lossCheck struct {
 	contact contact
 	// wasCutOff is true if the node has been cut off since its backlog was last empty.
@@ -18,13 +19,14 @@ type lossCheck struct {
 
 func isLoss(e event) bool { return e.Alarm == config.NotifyNodeLost }
 
-// sendRecords tries to deliver a backlog, without the losses that have turned out to be a cut link.
+// sendRecords tries to deliver a backlog, without the node_lost events that only a partition has caused.
 func (p *Part) sendRecords(ctx context.Context, r *receiver, waiting *backlog, c *lossCheck) error {
 	all, now := p.nodes(), time.Now()
 	c.contact.observe(all, now)
 	c.wasCutOff = c.wasCutOff || all.isCutOff()
+	mayHaveFalseLosses := c.wasCutOff && waiting.has(isLoss)
 	switch {
-	case !c.wasCutOff || !waiting.has(isLoss):
+	case !mayHaveFalseLosses:
 	case c.contact.isIsolated:
 		if err := p.confirmIsolation(ctx, r, &c.contact); err != nil {
 			return err

@@ -126,9 +126,9 @@ func (n nodes) isCutOff() bool {
 	return missed > reached && !n.isOutsider()
 }
 
-// limitToKnown returns the problems as this node may report them. A node speaks for the cluster only while it can see
-// the cluster. An outsider omits what rests on the absence of its former peers, and a node that is cut off calls their
-// programs out of reach.
+// limitToKnown adapts the problems to what this node can know. A removed or excluded node omits the problems that it
+// infers from the absence of its former peers. A node that is cut off describes the programs of its peers as out of
+// reach instead of down.
 func (n nodes) limitToKnown(problems []doctor.Problem) []doctor.Problem {
 	if n.isOutsider() {
 		return slices.DeleteFunc(slices.Clone(problems), doctor.Problem.RestsOnAbsence)

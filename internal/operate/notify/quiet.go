@@ -8,9 +8,9 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
-// quietPeriods keeps planned work quiet. If users have taken away every node that may run a process, its alert waits
-// for doctor.DefaultGrace. After the return of a node, the cluster gets problemDelay to start the process. The map is
-// keyed by the name of the process or program. The type has no clock.
+// quietPeriods delays alerts during planned maintenance. If users have drained or shut down every node that may run a
+// process, its alert waits for doctor.DefaultGrace. After the return of a node, the cluster gets problemDelay to start
+// the process. The map is keyed by the name of the process or program. Callers pass in the current time.
 type quietPeriods map[string]quietPeriod
 
 type quietPeriod struct {
@@ -21,7 +21,7 @@ type quietPeriod struct {
 
 func quietKey(p doctor.Problem) string { return cmp.Or(p.Name, p.Key()) }
 
-// observe takes the problems that exist now.
+// observe begins and ends the quiet periods. problems must have all problems that exist now.
 func (q quietPeriods) observe(problems []doctor.Problem, now time.Time) {
 	maps.DeleteFunc(q, func(_ string, period quietPeriod) bool {
 		return !period.ended.IsZero() && now.Sub(period.ended) >= problemDelay
@@ -45,8 +45,9 @@ func (q quietPeriods) observe(problems []doctor.Problem, now time.Time) {
 // failed check.
 func (q quietPeriods) until(p doctor.Problem) time.Time {
 	period, isQuiet := q[quietKey(p)]
+	isExcusable := p.AwaitsPlannedReturn || p.RestsOnAbsence()
 	switch {
-	case !isQuiet || !p.AwaitsPlannedReturn && !p.RestsOnAbsence():
+	case !isQuiet || !isExcusable:
 		return time.Time{}
 	case period.ended.IsZero():
 		return period.began.Add(doctor.DefaultGrace)

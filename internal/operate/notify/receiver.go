@@ -52,8 +52,8 @@ func (p *Part) deliver(ctx context.Context, r *receiver, b batch) error {
 	return nil
 }
 
-// awaitReceiver returns nil when a webhook accepts a connection, and at once for a command. It records a failure like that
-// of a delivery.
+// awaitReceiver tries once to connect to a webhook, and records an error as a failed delivery. It returns nil if the
+// receiver is a command.
 func (p *Part) awaitReceiver(ctx context.Context, r *receiver) error {
 	if r.URL == "" {
 		return nil

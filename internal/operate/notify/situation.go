@@ -59,7 +59,7 @@ type sighting struct {
 	// isSilent is true if the sighting keeps an incident open, but opens none.
 	isSilent         bool
 	isProgramFailure bool
-	// isDoubted is true if the problem may be an illusion of a node that is isolated. See contact.go.
+	// isDoubted is true if only the isolation of this node may have caused the problem. See contact.go.
 	isDoubted bool
 }
 
@@ -79,7 +79,7 @@ type situation struct {
 	programs *cluster.View
 	sent     ledger
 	quiet    quietPeriods
-	// doubtsAbsences is true if this node cannot trust the problems that rest on an absence.
+	// doubtsAbsences is true if this node cannot trust the problems that it infers from the absence of its peers.
 	doubtsAbsences bool
 }
 

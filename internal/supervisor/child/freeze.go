@@ -208,8 +208,8 @@ func (s *Saved) descriptors() (fds []int) {
 	return slices.DeleteFunc(fds, func(fd int) bool { return fd < 0 })
 }
 
-// recoverEnvironment lets the tail mask the passwords of a child whose previous daemon has not handed them over, because
-// it has crashed or its release is older than 0.7.
+// recoverEnvironment finds the passwords of an adopted child again, so that the tail can mask them. The previous daemon
+// has not handed them over if it has crashed, or if its release is older than 0.7.
 func (a *Actor) recoverEnvironment(saved *Saved) {
 	spec := a.cfg.Spec
 	a.tail.environment = buildEnvironment(a.cfg.Env, spec, nil, nil)

@@ -51,7 +51,7 @@ const (
 	nickHint = "give this host another identifier= in [supervisord] (--name works only if no file sets that option)"
 )
 
-// A ConflictError is a refusal that travels with the HTTP status 409. From [Join], it means that another node has the
+// A ConflictError is a refusal with the HTTP status 409. If [Join] returns it, another node already has the
 // nick or the identifier of this host. Releases up to 0.6 refuse such a join with a plain error.
 type ConflictError struct{ error }
 
