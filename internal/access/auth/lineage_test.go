@@ -66,3 +66,15 @@ func TestDescendants(t *testing.T) {
 	}
 	check(peer, "child", "far")
 }
+
+// A request that began before its token was revoked must not make a credential that outlives the revocation.
+func TestRevokedTokenMakesNoCredential(t *testing.T) {
+	tokens := NewTokens(nil, saveNowhere)
+	mustCreate(t, tokens, Token{Name: "ci"})
+	if err := revoke(tokens, "ci"); err != nil {
+		t.Fatal(err)
+	}
+	if lineage, err := tokens.LineageFor(caller.Caller{User: "token:ci"}); err == nil {
+		t.Errorf("got the lineage %v, want an error", lineage)
+	}
+}

@@ -157,3 +157,15 @@ func TestTokensOfNodes(t *testing.T) {
 		}
 	})
 }
+
+// Join tokens are revoked with their makers, so each local or merged change must be reported.
+func TestChangesOfTokensAreReported(t *testing.T) {
+	local, remote := NewTokens(nil, saveNowhere), NewTokens(nil, saveNowhere)
+	changes := 0
+	local.OnChange = func() { changes++ }
+	mustCreate(t, local, Token{Name: "here"})
+	mustCreate(t, remote, Token{Name: "there"})
+	if err := errors.Join(local.Merge(remote.All()), local.Merge(remote.All())); err != nil || changes != 2 {
+		t.Errorf("got %d reports and the error %v, want 2 reports", changes, err)
+	}
+}

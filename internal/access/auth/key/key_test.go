@@ -147,3 +147,14 @@ func TestNothingIsHalfDone(t *testing.T) {
 		t.Error("a damaged file")
 	}
 }
+
+// The keys of applications are never written to files.
+func TestOnlyOperatorKeysHaveFiles(t *testing.T) {
+	dir := t.TempDir()
+	if _, err := open(t, newMemory(), dir).Regenerate(AppScope("web")); err != nil {
+		t.Fatal(err)
+	}
+	if files, _ := os.ReadDir(dir); len(files) != 2 {
+		t.Errorf("got the files %v, want only global.key and read.key", files)
+	}
+}
