@@ -2,6 +2,8 @@ package enroll
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"log/slog"
 	"os"
@@ -228,4 +230,34 @@ func TestMove(t *testing.T) {
 		t.Fatal(err)
 	}
 	one.knows(two, "after the move")
+}
+
+func TestLastingRejectionMakesHostACopy(t *testing.T) {
+	one := founder(t)
+	two := one.add("two")
+	one.present["two:1"] = true
+	two.ln.Close()
+	four := two.copied("four")
+	four.rejectedSince = time.Now().Add(-claimTimeout)
+	if err := four.Sync(t.Context(), one.address); !isCopy(err) {
+		t.Errorf("got %v, want a CopyError after claimTimeout", err)
+	}
+}
+
+// The caller may have been renamed, which the peers would know.
+func TestCertificateOfAbsentNodeUnderAnotherNameCausesSync(t *testing.T) {
+	one := founder(t)
+	two := one.add("two")
+	pem, err := os.ReadFile(two.dir.Path(certs.NodeCert))
+	mustSucceed(t, err)
+	key, err := os.ReadFile(two.dir.Path(certs.NodeKey))
+	mustSucceed(t, err)
+	pair, err := tls.X509KeyPair(pem, key)
+	mustSucceed(t, err)
+	conn := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{pair.Leaf}}
+	one.hasUrgentNews.Store(false)
+	expectRefusal(t, one.CheckCertificate(conn, "renamed:1"), "belongs to two:1")
+	if !one.hasUrgentNews.Load() {
+		t.Error("no synchronization is scheduled, want one that fetches the new name")
+	}
 }

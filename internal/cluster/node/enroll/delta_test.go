@@ -125,3 +125,33 @@ func TestJoinsAreForwardedToNextRunningMembers(t *testing.T) {
 		t.Errorf("the successors are %v, want %v", got, want)
 	}
 }
+
+func TestMessageWithoutKnownStateShowsNoEntry(t *testing.T) {
+	one := founder(t)
+	for name, msg := range map[string]message{
+		"no state":        {},
+		"an unknown base": {Delta: &delta{Base: "unknown", Changes: one.Shared()}},
+	} {
+		if got := one.ownEntryIn(msg); got != (certs.Member{}) {
+			t.Errorf("%s: got the entry %+v, want none", name, got)
+		}
+	}
+}
+
+func TestHistoryKeepsTheLastDistinctVersions(t *testing.T) {
+	var h history
+	first, next := h.record(&certs.Shared{}), new(certs.Shared{}.WithSecrets("next"))
+	for range maxVersions {
+		h.record(next)
+	}
+	if h.find(first.checksum) == nil {
+		t.Error("repeating one state has displaced the first version, want it kept")
+	}
+	for range maxVersions {
+		next = new(next.WithSecrets("next"))
+		h.record(next)
+	}
+	if got := len(h.versions); got != maxVersions || h.find(first.checksum) != nil {
+		t.Errorf("the history has %d versions, want the last %d", got, maxVersions)
+	}
+}

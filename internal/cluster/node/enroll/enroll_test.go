@@ -388,3 +388,18 @@ func TestStrangers(t *testing.T) {
 		t.Errorf("a host without an identity: %v", err)
 	}
 }
+
+func TestFailedRenewalIsRetriedAfterPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		m := loneNode(t, slog.New(slog.NewTextHandler(&log, nil)))
+		mustSucceed(t, os.Remove(m.folder.Path(certs.AuthorityKey)))
+		pause := m.Node.Lifetime() / retryDivisor
+		ctx, stop := context.WithDeadline(t.Context(), m.Node.RenewAt().Add(pause+pause/2))
+		defer stop()
+		m.runRenewals(ctx)
+		if got := strings.Count(log.String(), "not renewed yet"); got != 2 {
+			t.Errorf("got %d attempts, want 2:\n%s", got, &log)
+		}
+	})
+}

@@ -207,3 +207,63 @@ func TestMembersAgreeThatRevokedNodeWasHolder(t *testing.T) {
 		}
 	}
 }
+
+func TestHandOverIsSkippedIfNotNeeded(t *testing.T) {
+	for name, prepare := range map[string]func(one *host) (leaving *host){
+		"the last node":          func(one *host) *host { return one },
+		"a node without the key": func(one *host) *host { defer one.ln.Close(); return one.add("two") },
+		"a holder beside one of an earlier release": func(one *host) *host {
+			two := one.add("two")
+			one.copyKeyTo(two)
+			two.downgrade(one)
+			return one
+		},
+	} {
+		leaving := prepare(founder(t))
+		if err := leaving.HandOverAuthority(t.Context(), leaving.self().Identifier); err != nil {
+			t.Errorf("%s: got %v, want that it may leave", name, err)
+		}
+	}
+}
+
+func TestHolderOfEarlierReleaseLeavesBesideAnotherHolder(t *testing.T) {
+	hosts := threeMembers(t)
+	one, two, three := hosts[0], hosts[1], hosts[2]
+	one.copyKeyTo(three)
+	one.downgrade(two)
+	if err := two.HandOverAuthority(t.Context(), "one:1"); err != nil {
+		t.Errorf("got %v, want that one may leave, because three has the key", err)
+	}
+}
+
+func TestMemberKeepsTheKey(t *testing.T) {
+	one := founder(t)
+	two := one.add("two")
+	mustSucceed(t, one.ReleaseAuthority(t.Context()))
+	if !one.hasAuthorityKey() || two.hasAuthorityKey() {
+		t.Error("the key has moved, want that only a removed node gives it up")
+	}
+}
+
+// A revoked holder's hosts are shut out unless they are listed, so Revoke must first ask the other members for them.
+func TestRevokingHolderKeepsHostsThatItEnrolledEarlier(t *testing.T) {
+	hosts := threeMembers(t)
+	one, two, three := hosts[0], hosts[1], hosts[2]
+	one.present["three:1"] = true
+	four := one.add("four") // Only three learns of four.
+	one.ln.Close()
+	mustSucceed(t, two.Revoke(t.Context(), "one", map[string]bool{"three:1": true}))
+	for _, h := range []*host{two, three} {
+		if h.Node.Revoked(four.Node.Key()) {
+			t.Errorf("%s has revoked four, want that it stays a member", h.Node.Nick())
+		}
+	}
+}
+
+func TestUnlistedHostIsToldWhyItIsRefused(t *testing.T) {
+	one := founder(t)
+	two, late := one.add("two"), one.add("late")
+	two.revokeUnnoticed(one)
+	_, err := post(t.Context(), late.Node.Client(), two.address, Path, message{})
+	expectRefusal(t, err, certs.ErrUnlisted.Error())
+}

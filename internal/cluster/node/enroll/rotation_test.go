@@ -231,3 +231,60 @@ func TestRotationAndJoinsExcludeEachOther(t *testing.T) {
 	_, err = Join(t.Context(), token, newcomer("three", listen(t)))
 	expectRefusal(t, err, certs.ErrToken.Error())
 }
+
+func TestOnlyLastPreparedRotationRuns(t *testing.T) {
+	one := founder(t)
+	_, err := one.RotateAuthority(t.Context(), "unprepared")
+	expectRefusal(t, err, "nothing was changed")
+	earlier := one.planRotation(false)
+	one.planRotation(false)
+	_, err = one.RotateAuthority(t.Context(), earlier.Authority)
+	expectRefusal(t, err, "nothing was changed")
+}
+
+func TestNoJoinTokenDuringRotation(t *testing.T) {
+	one := founder(t)
+	plan := one.planRotation(false)
+	mustSucceed(t, one.runStep(t.Context(), plan, stepTrust))
+	_, err := one.JoinToken(time.Minute, 1)
+	expectRefusal(t, err, errRotationUnfinished.Error())
+}
+
+// loneNode returns the only node of a cluster. It has no port, so it can run in a synctest bubble.
+func loneNode(t *testing.T, logger *slog.Logger) *Manager {
+	t.Helper()
+	files, err := CreateCluster(Newcomer{Nick: "one", Identifier: "one:1"}, time.Hour)
+	mustSucceed(t, err)
+	folder := dir(t.TempDir())
+	_, err = certs.Install(string(folder), files, -1, -1)
+	mustSucceed(t, err)
+	m, err := Open(folder, logger)
+	mustSucceed(t, err)
+	m.SetSelf(certs.Member{Nick: "one", Identifier: "one:1"}, func(string) bool { return false }, func(certs.Shared) {})
+	return m
+}
+
+// The node cannot reach its own address, as behind NAT.
+func TestOldAuthorityStaysForHandshakesInFlight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := loneNode(t, slog.New(slog.DiscardHandler))
+		rotation, err := m.PrepareRotation(t.Context(), false)
+		mustSucceed(t, err)
+		began := time.Now()
+		_, err = m.RotateAuthority(t.Context(), rotation.Authority)
+		mustSucceed(t, err)
+		if took := time.Since(began); took != inFlightGrace {
+			t.Errorf("the old authority was dropped after %v, want %v", took, inFlightGrace)
+		}
+	})
+}
+
+func TestOnlyAddressesOfMembersAreRememberedAsEstranged(t *testing.T) {
+	one := founder(t)
+	unknown := x509.UnknownAuthorityError{Cert: &x509.Certificate{}}
+	one.noteAuthorityOf("former", unknown)
+	one.noteAuthorityOf(one.address, unknown)
+	if _, isKept := one.estranged.Load("former"); isKept {
+		t.Error("the certificate of a former address is kept, want it forgotten")
+	}
+}
