@@ -115,7 +115,7 @@ func (n *Node) Refuse(reason string) { n.inbox.put(cluster.LocalRefused{Reason: 
 // Join returns ErrMember if the node is already a member. After any other error, the node is not a member:
 // ErrSecret or ErrNotConfigured if the peers reject it, ErrSecretUnverified if no peer responds, and the error
 // of ctx if no peer joined in time.
-func (n *Node) Join(ctx context.Context, j JoinOptions) error {
+func (n *Node) Join(ctx context.Context, j JoinOptions) (err error) {
 	if j.Availability < cluster.Serving || j.Availability >= cluster.Withdrawn {
 		return fmt.Errorf("cannot join as %s: not a valid availability for a member", j.Availability)
 	}
@@ -127,6 +127,11 @@ func (n *Node) Join(ctx context.Context, j JoinOptions) error {
 	if n.membership.Load() != nil {
 		return ErrMember
 	}
+	defer func() {
+		if err == nil && n.cfg.OnJoined != nil {
+			n.cfg.OnJoined()
+		}
+	}()
 	err = n.checkJoin(ctx, j)
 	hasNoPeers := errors.Is(err, gossip.ErrNoPeers)
 	switch {
@@ -160,6 +165,9 @@ func (n *Node) Withdraw(ctx context.Context, forget bool) error {
 	}
 	defer release()
 	if forget {
+		if n.cfg.OnLeftForGood != nil {
+			defer n.cfg.OnLeftForGood()
+		}
 		return n.leaveCluster(ctx, cluster.Gone)
 	}
 	return n.leaveCluster(ctx, cluster.Withdrawn)

@@ -70,6 +70,9 @@ type Config struct {
 	SaveSettings func(settings.File) error
 	// OnAddressChange is called with each new "ip:port" of this node. It may be nil, and must not block.
 	OnAddressChange func(address string)
+	// OnLeftForGood is called by a Withdraw that makes the peers forget the node, and OnJoined by a successful Join.
+	// The calls do not overlap. Both fields may be nil.
+	OnLeftForGood, OnJoined func()
 	// Shutdown shuts down or restarts the daemon. It must not wait for the Node.
 	Shutdown func(restart bool)
 	// BeforeOrder is called just before this node executes an order to start or stop a process, and the order

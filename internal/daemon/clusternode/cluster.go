@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
@@ -42,6 +43,8 @@ type Cluster struct {
 type Joining struct {
 	// Availability is Serving, Reserved or Withdrawn.
 	Availability cluster.Availability
+	// Since is when the registration that decides Availability last changed. It may be zero.
+	Since time.Time
 	// Secret replaces the cluster secret from the configuration, unless it is empty.
 	Secret string
 	// Peers holds host:port addresses to contact at startup, in addition to the configured peers.

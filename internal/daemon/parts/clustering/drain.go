@@ -32,6 +32,9 @@ type availabilityRecord struct {
 	Processes []string  `json:"processes"` // processes that were running when the drain started
 	By        string    `json:"by,omitempty"`
 	ByLogin   string    `json:"by_login,omitempty"` // the user in By; earlier releases did not write it
+	// Left is when the node left its cluster for good. It is zero once the node has joined again. Releases up to 0.6
+	// did not write it.
+	Left time.Time `json:"left,omitzero"`
 }
 
 func (r availabilityRecord) drain() *cluster.Drain {
@@ -159,9 +162,10 @@ func (p drainer) Leave(ctx context.Context) error {
 	if err := leave(ctx); err != nil && !errors.Is(err, node.ErrNoMember) {
 		return err
 	}
-	p.State.Keep(availabilityFile, availabilityRecord{Removed: p.LeaveOverride() == nil, Since: time.Now()})
+	now := time.Now()
+	p.State.Keep(availabilityFile, availabilityRecord{Removed: p.LeaveOverride() == nil, Since: now, Left: now})
 	if p.LeaveOverride() == nil {
-		p.stayOut(time.Now())
+		p.stayOut()
 	}
 	p.Cluster.SetDrained(nil)
 	return nil

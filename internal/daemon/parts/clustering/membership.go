@@ -133,6 +133,8 @@ func (c *NodePart) newNode() error {
 		Shutdown:           c.endDaemon,
 		Logger:             deps.Cluster.Log.Logger,
 		OnAddressChange:    c.announceAddress,
+		OnLeftForGood:      drainer{deps}.refuseTokens,
+		OnJoined:           drainer{deps}.acceptTokens,
 		SaveTerm:           c.saveTerm,
 		ReadRules:          deps.Cluster.Rules.Reload,
 		OnSamplesRequested: func() { deps.Cluster.Statistics.Wake() },
@@ -149,8 +151,9 @@ func (c *NodePart) newNode() error {
 		n.SetAvailability(cluster.Reserved)
 	}
 	if availability.Removed {
-		drainer{deps}.stayOut(availability.Since)
+		drainer{deps}.stayOut()
 	}
+	drainer{deps}.restoreTokenRefusal(availability)
 	if availability.Drained {
 		n.SetDrained(availability.drain())
 	}

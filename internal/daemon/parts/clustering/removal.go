@@ -31,16 +31,15 @@ func (p drainer) loadAtStartup(isUpgrade bool) availabilityRecord {
 	}
 	isRemoved := p.Identity.IsRemoved() && (r.Removed || len(p.Identity.Remaining()) > 0)
 	if isRemoved != r.Removed {
-		r = availabilityRecord{Removed: isRemoved, Since: time.Now()}
+		r = availabilityRecord{Removed: isRemoved, Since: time.Now(), Left: r.leftAt(p.Joining)}
 		p.State.Keep(availabilityFile, r)
 	}
 	return r
 }
 
-// stayOut records that the node has been outside its cluster since the given time.
-func (p drainer) stayOut(since time.Time) {
+// stayOut keeps the node outside its cluster until a user undrains it.
+func (p drainer) stayOut() {
 	p.removal.isOut.Store(true)
-	p.Gate.Detach(since)
 	p.Cluster.Log.Warn(
 		"this node was removed from its cluster and stays out of it; to add it again, run supervisorctl undrain here")
 }
@@ -67,6 +66,7 @@ func (p drainer) obeyRemoval(ctx context.Context) error {
 	if !p.Identity.MustLeave() {
 		return nil
 	}
+	p.refuseTokens() // Leave may take long, and it fails if a client of the agent API has unregistered the node.
 	if err := p.Leave(ctx); err != nil {
 		return err
 	}
@@ -100,19 +100,18 @@ func (p drainer) rejoin(ctx context.Context) error {
 			return err
 		}
 	}
-	if !isOut {
-		return nil
+	if isOut {
+		err := p.Cluster.Join(ctx, node.JoinOptions{
+			Secret:           p.Cluster.Secret,
+			Availability:     cluster.Serving,
+			IsSecretVerified: true,
+		})
+		if err != nil && !errors.Is(err, node.ErrMember) {
+			return err
+		}
+		p.removal.isOut.Store(false)
 	}
-	err := p.Cluster.Join(ctx, node.JoinOptions{
-		Secret:           p.Cluster.Secret,
-		Availability:     cluster.Serving,
-		IsSecretVerified: true,
-	})
-	if err != nil && !errors.Is(err, node.ErrMember) {
-		return err
-	}
-	p.removal.isOut.Store(false)
-	p.Gate.Attach()
+	p.acceptTokens()
 	return nil
 }
 

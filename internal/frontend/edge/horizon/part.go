@@ -76,6 +76,7 @@ func (p *Part) loadRegistration(deps *Deps) (j clusternode.Joining, err error) {
 	deps.OnNote(p.handleNote)
 	return clusternode.Joining{
 		Availability: p.start.Availability,
+		Since:        p.start.Updated,
 		Secret:       p.start.Secret,
 		Peers:        p.start.Join,
 		Stereotypes:  p.start.Stereotypes,

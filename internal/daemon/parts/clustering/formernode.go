@@ -1,0 +1,64 @@
+package clustering
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+)
+
+// A node that has left its cluster for good does not learn which tokens are revoked. It therefore refuses the
+// cluster's tokens until it joins again, whichever API has made it leave or join. A node that is only unregistered
+// has not left for good: like a node that is down, it gets the revocations when it returns.
+
+// refuseTokens makes the node refuse the tokens that exist now, also after a restart.
+func (p drainer) refuseTokens() {
+	now := time.Now()
+	p.Gate.Detach(now)
+	p.keepLeft(now)
+}
+
+// acceptTokens undoes refuseTokens after a join, unless the node knows that the other nodes shut it out.
+func (p drainer) acceptTokens() {
+	if p.Identity != nil && (p.Identity.ExclusionReason() != nil || p.Identity.MustLeave()) {
+		return
+	}
+	p.Gate.Attach()
+	p.keepLeft(time.Time{})
+}
+
+// restoreTokenRefusal makes a daemon that starts outside its cluster refuse the tokens if its node has left for good.
+func (p drainer) restoreTokenRefusal(r availabilityRecord) {
+	left := r.leftAt(p.Joining)
+	isUnregistered := p.Joining.Availability == cluster.Withdrawn
+	switch {
+	case !r.Removed && !isUnregistered:
+		left = time.Time{}
+	case left.IsZero() && p.Identity != nil && p.Identity.IsRemoved():
+		left = cmp.Or(p.Joining.Since, time.Now())
+	}
+	if !left.IsZero() {
+		p.Gate.Detach(left)
+	}
+	p.keepLeft(left)
+}
+
+// keepLeft stores availabilityRecord.Left.
+func (p drainer) keepLeft(left time.Time) {
+	if r := p.load(); !r.Left.Equal(left) {
+		r.Left = left
+		p.State.Keep(availabilityFile, r)
+	}
+}
+
+// leftAt returns when the node left its cluster for good, or the zero time.
+func (r availabilityRecord) leftAt(joining clusternode.Joining) time.Time {
+	// With the agent API, releases up to 0.6 stored only the time of a removal, just after they had unregistered the
+	// node. They kept that time when the node was registered again.
+	endsRegistration := joining.Availability == cluster.Withdrawn && !r.Drained && !r.Since.Before(joining.Since)
+	if r.Left.IsZero() && (r.Removed || endsRegistration) {
+		return r.Since
+	}
+	return r.Left
+}
