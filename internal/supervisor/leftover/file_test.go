@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/costtest"
 )
 
@@ -336,6 +337,22 @@ func TestManyForksAreFound(t *testing.T) {
 	if _, left := open(t, path); len(left) != n {
 		t.Errorf("%d of %d children were found", len(left), n)
 	}
+}
+
+func TestNilFileRecordsNothing(t *testing.T) {
+	var f *File
+	if pid, err := f.Fork(Child{}, func() (int, error) { return 7, nil }); pid != 7 || err != nil {
+		t.Errorf("Fork returns %d, %v, want the result of the fork", pid, err)
+	}
+	f.SetAddresses([]process.Address{{}})
+	f.SetPostStopDue("g:p", true)
+	if f.Addresses() != nil || f.IsPostStopDue("g:p") {
+		t.Error("got an address or a due post_stop, want neither")
+	}
+	f.Ended(7, nil)
+	f.Gone(7)
+	f.Retry()
+	f.Close()
 }
 
 // BenchmarkFork measures what it costs to record the start and the end of a child.

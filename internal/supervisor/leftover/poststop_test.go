@@ -26,3 +26,12 @@ func TestPostStopStaysDue(t *testing.T) {
 		f.Close()
 	}
 }
+
+func TestDamagedRecordMakesNoPostStopDue(t *testing.T) {
+	due := readPostStops([]byte(`{"id":"-1","post_stop_due":"a:damaged"}
+{"id":-1,"post_stop_due":"a:due"}
+{"id":-1,"post_stop_done":"a:due`))
+	if len(due) != 1 || !due["a:due"] {
+		t.Errorf("got %v, want only a:due", due)
+	}
+}

@@ -3,6 +3,7 @@ package leftover
 import (
 	"os"
 	"os/exec"
+	"slices"
 	"syscall"
 	"testing"
 )
@@ -50,5 +51,59 @@ func TestOnlyPossibleDescendantsCauseScan(t *testing.T) {
 		if got := tt.kin.isExtinct(func(pid int) bool { return pid != tt.orphan }); got != tt.isExtinct {
 			t.Errorf("%s: isExtinct returns %v", name, got)
 		}
+	}
+}
+
+func TestLineageRecognizesDescendants(t *testing.T) {
+	_, stdout, inode := newPipe(t)
+	p, _ := heir{env: programEnv, stdout: stdout, marker: newMarker(t, "web")}.start(t)
+	earlier := Process{PID: p.PID, Started: p.Started - 1}
+	for name, tt := range map[string]struct {
+		kin                  Lineage
+		isUnrelated, isFound bool
+	}{
+		"its group":                       {kin: Lineage{Leader: p.PID}, isFound: true},
+		"its marker":                      {kin: Lineage{Marker: "web"}, isFound: true},
+		"its pipe":                        {kin: Lineage{Pipes: [2]uint64{inode}}, isFound: true},
+		"its environment":                 {kin: Lineage{Group: "g", Name: "p"}, isFound: true},
+		"it was seen":                     {kin: Lineage{Seen: []Process{p}}, isFound: true},
+		"an earlier process with its pid": {kin: Lineage{Seen: []Process{earlier}}},
+		"another program":                 {kin: Lineage{Group: "g", Name: "q", Marker: "db", Pipes: [2]uint64{inode + 1}}},
+		"a new run of the program":        {kin: Lineage{Group: "g", Name: "p"}, isUnrelated: true},
+	} {
+		for _, scanner := range []*Scanner{nil, {}} {
+			tt.kin.Parent = os.Getpid()
+			found := scanner.Descendants([]Lineage{tt.kin}, func(int) bool { return tt.isUnrelated })
+			if slices.Contains(found, p) != tt.isFound {
+				t.Errorf("%s: got %v, want %v among them: %v", name, found, p, tt.isFound)
+			}
+		}
+	}
+}
+
+func TestIsDescendant(t *testing.T) {
+	child, _ := heir{}.start(t)
+	self := os.Getpid()
+	for name, tt := range map[string]struct {
+		pid, ancestor int
+		want          bool
+	}{
+		"the process itself": {pid: self, ancestor: self, want: true},
+		"its child":          {pid: child.PID, ancestor: self, want: true},
+		"its parent":         {pid: self, ancestor: child.PID},
+	} {
+		if got := IsDescendant(tt.pid, tt.ancestor); got != tt.want {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestOrphansAreUnknownChildrenOfPrograms(t *testing.T) {
+	orphan, _ := heir{env: programEnv}.start(t)
+	program, _ := heir{env: programEnv}.start(t)
+	heir{}.start(t)
+	got := Orphans(func() map[int]bool { return map[int]bool{program.PID: true} })
+	if len(got) != 1 || got[0].PID != orphan.PID || got[0].Group != "g" || got[0].Name != "p" {
+		t.Errorf("got the orphans %+v, want only the pid %d of g:p", got, orphan.PID)
 	}
 }
