@@ -3,6 +3,8 @@ package lease
 import (
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // restartAll restarts every daemon with its previous histories, except for the first node, which loses them.
@@ -120,6 +122,17 @@ func TestHistoriesMergeInAnyOrder(t *testing.T) {
 		if got != want {
 			t.Errorf("in the order %v: got %+v, want %+v", order, got, want)
 		}
+	}
+}
+
+func TestMergeKeepsLatestOutcome(t *testing.T) {
+	failed := Histories{"job": {Outcome: process.Outcome{Result: process.RunFailed, Token: 1}}}
+	missed := Histories{"job": {Outcome: process.Outcome{Result: process.RunMissed, Token: 2}}}
+	if got, isChanged := failed.Merge(missed); got["job"] != missed["job"] || !isChanged {
+		t.Errorf("got %+v, changed: %v; want a change to the later outcome", got, isChanged)
+	}
+	if got, isChanged := missed.Merge(failed); got["job"] != missed["job"] || isChanged {
+		t.Errorf("got %+v, changed: %v; want no change by an earlier outcome", got, isChanged)
 	}
 }
 

@@ -29,3 +29,10 @@ func TestRestartsOfAPeerLeaveOneID(t *testing.T) {
 		t.Errorf("the senders are %v, want the latest IDs of n2 and n3", g.nicks)
 	}
 }
+
+func TestRaftMessageHasBinaryEncoding(t *testing.T) {
+	const want = "\x00\x00\x00\x00\x00\x00\x00\x00\x07raft"
+	if got := (Message{From: "n1", Group: 7, Raft: []byte("raft")}).Encode(); string(got) != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
