@@ -14,17 +14,18 @@ import (
 // take exponential time, because every node may report the same dependency.
 type returnResults map[process.Namespec]bool
 
-// IsTakenAway reports whether a user has drained, shut down or restarted the node. It returns false for a node that
-// counts as lost because it has not returned in time, unless that node is also drained.
+// IsTakenAway reports whether a user has drained, shut down or restarted the node. It returns false for a drained node
+// that has then died, because a drain leaves pinned programs running.
 func (n *InstanceView) IsTakenAway() bool {
 	switch n.DownReason.Kind {
-	case HasLeft, WasRevoked:
-		return false
+	case Present:
+		return n.KeepUnmovable || n.Shutdown != nil
 	case WasShutDown, WasRestarted:
 		return true
+	case WasLost: // The delay of the alert ends when a node that was shut down becomes overdue, and must not begin anew.
+		return n.Shutdown != nil && !n.Shutdown.Restart
 	}
-	isShuttingDown := n.Shutdown != nil && n.State == InstanceRunning
-	return n.KeepUnmovable || isShuttingDown
+	return false
 }
 
 // LacksNode reports whether the process is shown as FATAL only because no node could take it.

@@ -9,13 +9,14 @@ import (
 
 // These are the conditions in which a test can put a node.
 var (
-	nodeUp       = InstanceView{State: InstanceRunning}
-	nodeDrained  = InstanceView{State: InstanceRunning, KeepUnmovable: true}
-	nodeStopping = InstanceView{State: InstanceRunning, Shutdown: &NodeShutdown{}}
-	nodeShutDown = InstanceView{Shutdown: &NodeShutdown{}, DownReason: DownReason{Kind: WasShutDown}}
-	nodeOverdue  = InstanceView{Shutdown: &NodeShutdown{}, DownReason: DownReason{Kind: WasLost}}
-	nodeKilled   = InstanceView{DownReason: DownReason{Kind: WasLost}}
-	nodeRemoved  = InstanceView{DownReason: DownReason{Kind: HasLeft}}
+	nodeUp               = InstanceView{State: InstanceRunning}
+	nodeDrained          = InstanceView{State: InstanceRunning, KeepUnmovable: true}
+	nodeStopping         = InstanceView{State: InstanceRunning, Shutdown: &NodeShutdown{}}
+	nodeShutDown         = InstanceView{Shutdown: &NodeShutdown{}, DownReason: DownReason{Kind: WasShutDown}}
+	nodeOverdue          = InstanceView{Shutdown: &NodeShutdown{Restart: true}, DownReason: DownReason{Kind: WasLost}}
+	nodeDrainedAndKilled = InstanceView{KeepUnmovable: true, DownReason: DownReason{Kind: WasLost}}
+	nodeKilled           = InstanceView{DownReason: DownReason{Kind: WasLost}}
+	nodeRemoved          = InstanceView{DownReason: DownReason{Kind: HasLeft}}
 )
 
 // viewOfNodes returns a view of the nodes n1, n2 and n3.
@@ -38,7 +39,8 @@ func TestProcessAwaitsPlannedReturn(t *testing.T) {
 		"its node is drained":         {nodes: [3]InstanceView{nodeDrained, nodeUp, nodeUp}, allowed: []string{"n1"}, want: true},
 		"its node is shutting down":   {nodes: [3]InstanceView{nodeStopping, nodeUp, nodeUp}, allowed: []string{"n1"}, want: true},
 		"its node is shut down":       {nodes: [3]InstanceView{nodeShutDown, nodeUp, nodeUp}, allowed: []string{"n1"}, want: true},
-		"its node has not returned":   {nodes: [3]InstanceView{nodeOverdue, nodeUp, nodeUp}, allowed: []string{"n1"}},
+		"its node fails to restart":   {nodes: [3]InstanceView{nodeOverdue, nodeUp, nodeUp}, allowed: []string{"n1"}},
+		"its drained node has died":   {nodes: [3]InstanceView{nodeDrainedAndKilled, nodeUp, nodeUp}, allowed: []string{"n1"}},
 		"its node was removed":        {nodes: [3]InstanceView{nodeRemoved, nodeDrained, nodeUp}, allowed: []string{"n1"}},
 		"another node is drained":     {nodes: [3]InstanceView{nodeKilled, nodeDrained, nodeUp}, allowed: []string{"n1"}},
 		"its second node was killed":  {nodes: [3]InstanceView{nodeShutDown, nodeKilled, nodeUp}, allowed: []string{"n1", "n2"}},

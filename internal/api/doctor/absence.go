@@ -45,12 +45,13 @@ func AsOutOfReach(p Problem, v *cluster.View, absent []string) Problem {
 	case p.Instance == AbsentInstance:
 		p.Impact = describeUnreachableProcesses(v, p)
 	case p.AlertPolicy().Subject == ProgramSubject, p.LacksNode:
-		condition := "is out of reach"
+		condition, count := "is out of reach", ""
 		if program := v.Program(process.ParseNamespec(p.Name)); program != nil && program.Running > 0 {
 			condition = "is partly out of reach"
+			count = fmt.Sprintf("%d of %d replicas are known to run", program.Running, program.Desired)
 		}
 		cause := v.Self.Nick + " has no contact with " + abbreviateNames(absent)
-		p.Summary = formatHeadline(p.Name+" "+condition, cause)
+		p.Summary = formatHeadline(p.Name+" "+condition, count, cause)
 		p.Problem = fmt.Sprintf("it %s, because %s", condition, cause)
 		p.Impact = "it may be down, or run on a node that " + v.Self.Nick + " cannot reach"
 		p.Hint = "find out whether those nodes are down, or whether only the link of " + v.Self.Nick + " is cut"

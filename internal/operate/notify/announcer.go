@@ -31,6 +31,8 @@ type announcer struct {
 
 	// lastRecord is the ID of the last history record that was read.
 	lastRecord int
+	// lastEarlierRecord is the ID of the last history record from before the start of the announcer.
+	lastEarlierRecord int
 	remote     remoteFailures
 	inherited  inheritance
 	waiting    backlog
@@ -46,6 +48,7 @@ func (p *Part) announce(ctx context.Context, r *receiver) {
 	a.quiet = quietPeriods{}
 	a.incidents = newIncidents(p.nodes().self, p.progress.ledger(a.id))
 	a.lastRecord, _ = p.progress.position(r.Name)
+	a.lastEarlierRecord = p.deps.History.Last()
 	a.inherited = p.progress.inherited[r.Name]
 	a.waiting = *p.newBacklog(ctx, r)
 	if v := p.topology.View(); v != nil {
@@ -168,7 +171,9 @@ func (a *announcer) readAlarms() (alarms []history.Record) {
 	filter := recordFilter{groups: r.Groups, when: r.When, names: r.Names, activeAlarms: map[string]string{}}
 	for _, record := range h.Select(history.Query{After: a.lastRecord}) {
 		last = max(last, record.ID)
-		if record.Result != history.ResultCancelled && filter.wants(&record) {
+		// An earlier daemon may have recorded this while it was cut off. The list has the problem if it still exists.
+		mayBeRefuted := record.Alarm == config.NotifyDegraded && record.ID <= a.lastEarlierRecord
+		if record.Result != history.ResultCancelled && !mayBeRefuted && filter.wants(&record) {
 			alarms = append(alarms, record)
 		}
 	}

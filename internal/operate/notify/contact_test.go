@@ -54,6 +54,20 @@ func TestHealedLinkCarriesNoIllusion(t *testing.T) {
 	}
 }
 
+func TestUpgradeAfterCutSendsNoIllusion(t *testing.T) {
+	onStage(t, func(s *stage) {
+		n3, section := s.nodes["n3"], defaultSection("chat")
+		section.When = append(section.When, config.NotifyDegraded)
+		n3.restart(section)
+		s.change(conditions{master: "n1", cutOff: "n3", offline: "n3"})
+		n3.history.Add(history.Record{Kind: history.Problem, Name: "shop:web", Alarm: config.NotifyDegraded})
+		s.expect(time.Minute)
+		s.change(conditions{master: "n1"})
+		n3.restart(section)
+		s.expect(time.Hour)
+	})
+}
+
 func TestHealedLinkCarriesWhatIsTrue(t *testing.T) {
 	crash := withEvidence(failure(doctor.Fatal, "db", "n3"), "exit status 1")
 	for name, test := range map[string]struct {

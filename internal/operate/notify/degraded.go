@@ -38,7 +38,7 @@ func (p *Part) watchDegraded(ctx context.Context) {
 		}
 		view := p.deps.Scheduler.View()
 		report, next := observeDegraded(t, view, time.Now())
-		for _, problem := range p.nodes().limitToKnown(report) {
+		for _, problem := range report {
 			record := problemRecord(problem, config.NotifyDegraded, view)
 			if !speaksForCluster(view) {
 				record = record.CopyForApp()
@@ -80,6 +80,9 @@ func observeDegraded(t *tracker, view *cluster.View, now time.Time) (report []do
 		}
 	}
 	t.quiet.observe(all, now)
+	if len(problems) > 0 {
+		problems = nodesOf(view).limitToKnown(problems)
+	}
 	report = slices.DeleteFunc(t.observe(problems, now), func(p doctor.Problem) bool {
 		return !reportsApp(process.ParseNamespec(p.Name).Group)
 	})

@@ -22,6 +22,11 @@ func (p *Part) nodes() nodes {
 		self := p.deps.History.Node()
 		return nodes{self: self, master: self, view: &cluster.View{}}
 	}
+	return nodesOf(view)
+}
+
+// nodesOf returns the nodes of a view, which must know its own node.
+func nodesOf(view *cluster.View) nodes {
 	all := nodes{self: view.Self.Nick, view: view}
 	if master := view.Master(); master != nil {
 		all.master = master.Nick

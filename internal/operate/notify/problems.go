@@ -135,7 +135,7 @@ func speaksForCluster(view *cluster.View) bool {
 
 // recordProblems adds the problems that have lasted long enough to the history, from which the receivers are served.
 func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, view *cluster.View) {
-	for _, problem := range p.nodes().limitToKnown(t.observe(found, time.Now())) {
+	for _, problem := range t.observe(p.nodes().limitToKnown(found), time.Now()) {
 		p.deps.History.Add(problemRecord(problem, event, view))
 	}
 	p.progress.keepProblems(event, t.reported())

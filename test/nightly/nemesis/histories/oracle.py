@@ -243,7 +243,9 @@ def check_advice(advised: list[tuple[Problem, Event]], before: Rest, after: Rest
     running = {unit_of(life) for life in after.services()}
     for problem, event in advised:
         program = program_of(problem.name)
-        is_curable = after.version.edition(program) != BROKEN and program not in (*STEPS, "backup")
+        # A program that does not run cannot show which version a failed apply has left.
+        may_be_broken = any(version.edition(program) == BROKEN for version in {after.version, *after.wishes.versions})
+        is_curable = not may_be_broken and program not in (*STEPS, "backup")
         if problem.check == "stopped":
             # The job and each replica have their own warning. A replica may still wait for a stopped dependency.
             for unit in after.units():

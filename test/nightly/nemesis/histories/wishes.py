@@ -83,7 +83,7 @@ class Wishes:
         if event.name == "all":
             running = {unit_of(life) for life in event.alive_before if life.host == host}
             # A process that waits for a lease or a dependency has no life yet, so the command has to name it.
-            stopped = re.findall(r"(\w+): stopped$", event.output, re.MULTILINE)
+            stopped = re.findall(r"(\w+): (?:stopped$|ERROR)", event.output, re.MULTILINE)
             waiting = {unit for unit in units - {JOB} if str(unit) in stopped}
             return {unit for unit in units if unit in running or unit in waiting or unit.instance == host}
         if "ALREADY_STARTED" in event.output and event.line.verb == "start_application":
