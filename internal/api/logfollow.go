@@ -79,7 +79,7 @@ func (s *logStream) tap(
 			p.Stream = "stderr"
 		}
 		if !p.IsFormatted {
-			p.At = marks[stream{name: name, stream: p.Stream}].Time()
+			p.At = marks[stream{name: name, stream: p.Stream}].Time(pid)
 		}
 		f.Add(p)
 	}

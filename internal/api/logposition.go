@@ -16,6 +16,8 @@ import (
 type logPositions struct {
 	mu     sync.Mutex
 	byNode map[string]*logPosition
+	// resumed has the nodes whose stream continues an earlier one.
+	resumed map[string]bool
 }
 
 type logPosition struct {
@@ -30,7 +32,7 @@ type logPosition struct {
 // of returns the position of a node. The caller must hold p.mu.
 func (p *logPositions) of(node string) *logPosition {
 	if p.byNode == nil {
-		p.byNode = map[string]*logPosition{}
+		p.byNode, p.resumed = map[string]*logPosition{}, map[string]bool{}
 	}
 	if p.byNode[node] == nil {
 		p.byNode[node] = &logPosition{}
@@ -57,11 +59,15 @@ func (p *logPositions) advance(node, since string) {
 
 // add records a line, and reports whether the client still lacks it.
 func (p *logPositions) add(l *output.Line) (isNew bool) {
-	if l.Name == "" || len(l.Time) != len(output.TimeFormat) { // No new request repeats a notice or a line without a time.
+	if l.Name == "" { // No new request repeats a notice.
 		return true
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if len(l.Time) != len(output.TimeFormat) {
+		isRepeated := l.Time == "" && p.resumed[l.Node] // A line without a time is from before the first request.
+		return !isRepeated
+	}
 	switch at := p.of(l.Node); {
 	case l.Time < at.since:
 	case l.Time > at.since:
@@ -81,7 +87,9 @@ func (p *logPositions) resume(node string) (since string) {
 	defer p.mu.Unlock()
 	at := p.of(node)
 	at.repeated = at.written
-	return cmp.Or(at.since, at.start)
+	since = cmp.Or(at.since, at.start)
+	p.resumed[node] = since != ""
+	return since
 }
 
 // values returns the positions for rpc.ResumeTrailer. Each node has its time, and then the count of lines unless it is 0.

@@ -28,7 +28,7 @@ func (r *rotations) rotate(now time.Time, all []*proc) {
 	}
 	for _, m := range all {
 		if r.isDue(&m.spec.Stdout, now) { // Stdout and stderr share the log_rotate_at setting.
-			m.RotateLogs()
+			m.RotateLogs(now)
 		}
 	}
 	r.lastTick = now

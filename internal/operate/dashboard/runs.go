@@ -197,5 +197,9 @@ func (d *Dashboard) lastLine(ctx context.Context, name string, run *Run) string 
 	if d.callInto(ctx, &lines, run.Node, "ops.logs", options) != nil || len(lines) == 0 {
 		return ""
 	}
-	return lines[len(lines)-1].Text
+	last := lines[len(lines)-1]
+	if last.Time == "" { // The line is from a file that logrotate has made, and may belong to another run.
+		return ""
+	}
+	return last.Text
 }

@@ -233,7 +233,7 @@ func (c *copier) reserve(data []byte, buffer readBuffer) {
 		text = c.converted
 	}
 	c.chunk = copiedChunk{buffer: buffer, text: text, data: data, stamp: stamp, pid: o.session.pid, readAt: time.Now()}
-	to.reserve(text, c.chunk.pid)
+	to.reserve(text)
 	o.actor.copying = c
 }
 

@@ -72,7 +72,7 @@ func (q *fileQueue) reserve() {
 
 // writeReserved writes data, and performs the operations that were added since reserve, on the calling goroutine.
 func (q *fileQueue) writeReserved(data []byte, pid int) {
-	q.perform(fileOp{do: func() { q.writeNow(data, pid) }})
+	q.perform(fileOp{do: func() { q.target.writeFile(data, pid) }})
 	q.run()
 }
 
@@ -125,13 +125,8 @@ func (q *fileQueue) perform(op fileOp) {
 		op.do()
 		return
 	}
-	q.writeNow(*op.output, op.pid)
+	q.target.writeFile(*op.output, op.pid)
 	outputBuffers.Put(op.output)
-}
-
-func (q *fileQueue) writeNow(data []byte, pid int) {
-	q.target.mark(pid)
-	q.target.write(data)
 }
 
 // finish announces that the queue is empty. The caller holds mu.

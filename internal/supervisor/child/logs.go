@@ -43,6 +43,7 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 				return logs{}, err
 			}
 			t := &target{out: file, file: file, formatted: to.Format != process.FormatRaw}
+			t.author = logfile.AuthorOf(spec.Namespec().String(), stream.String())
 			if !isMarked && !t.formatted {
 				isMarked, t.marks = true, a.cfg.Marks.ForLog(path)
 			}
@@ -103,8 +104,10 @@ func (a *Actor) openLogFile(
 	if to.Compress {
 		file.Compress(a.cfg.Compressor)
 	}
-	if before != nil && !to.NextRotation(before.ModTime()).After(time.Now()) {
-		a.rotate(spec, file)
+	if before != nil {
+		if due := to.NextRotation(before.ModTime()); !due.After(time.Now()) {
+			a.rotate(spec, file, due)
+		}
 	}
 	return file, nil
 }
@@ -133,20 +136,21 @@ func LogAccess(spec *process.Spec, to *process.LogSpec, path string, log *slog.L
 	return access
 }
 
-func (a *Actor) rotate(spec *process.Spec, file *logfile.Writer) {
-	if err := file.Rotate(); err != nil {
+func (a *Actor) rotate(spec *process.Spec, file *logfile.Writer, due time.Time) {
+	if err := file.Rotate(due); err != nil {
 		a.cfg.Logger.Warn("log of '"+spec.Name+"' cannot be rotated", "error", redactError(err))
 	}
 }
 
-// RotateLogs rotates the log files, even if the process is not running. It does not block.
-func (a *Actor) RotateLogs() {
+// RotateLogs rotates the log files, even if the process is not running. It does not block. A file that several
+// processes share is rotated once for all calls with the same time.
+func (a *Actor) RotateLogs(due time.Time) {
 	a.mailbox.post(func() error {
 		spec := a.machine.Spec()
 		for stream, to := range logSpecs(spec) {
 			if l := a.logs[stream]; l != nil {
 				for _, t := range l.files() {
-					t.withFile(func() { a.rotate(spec, t.file) })
+					t.withFile(func() { a.rotate(spec, t.file, due) })
 				}
 				continue
 			}
@@ -159,7 +163,7 @@ func (a *Actor) RotateLogs() {
 				}
 				// An error is ignored here, because the next start reports it.
 				if file, err := a.openLogFile(spec, stream, to, path); err == nil {
-					a.rotate(spec, file)
+					a.rotate(spec, file, due)
 					file.Close()
 				}
 			}

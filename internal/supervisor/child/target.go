@@ -26,6 +26,8 @@ type target struct {
 	queue *fileQueue
 	// marks is the time index of the log. Only the first raw file of a stream has one.
 	marks *logfile.LogIndex
+	// author identifies the process and the stream in the marks.
+	author logfile.Author
 
 	name   string // name is the name of the process.
 	logger *slog.Logger
@@ -49,14 +51,13 @@ func (t *target) consume(data []byte, pid int) {
 	case t.queue != nil:
 		t.queue.write(data, pid)
 	default:
-		t.prepareAsync(data, pid)
+		t.prepareAsync(data)
 		t.async.write(data)
 	}
 }
 
 // prepareAsync does the actor's part of a write to a target that may block.
-func (t *target) prepareAsync(data []byte, pid int) {
-	t.mark(pid)
+func (t *target) prepareAsync(data []byte) {
 	if t.printer != nil {
 		t.printer.isMidLine = data[len(data)-1] != '\n'
 	}
@@ -64,18 +65,18 @@ func (t *target) prepareAsync(data []byte, pid int) {
 
 // reserve, writeReserved and awaitReserved divide consume into three steps, so that a copier can write on its own
 // goroutine. The actor calls reserve while the target is not busy, and awaitReserved before it uses the target again.
-func (t *target) reserve(data []byte, pid int) {
+func (t *target) reserve(data []byte) {
 	switch {
 	case len(data) == 0:
 	case t.queue != nil:
 		t.queue.reserve()
 	default:
-		t.prepareAsync(data, pid)
+		t.prepareAsync(data)
 		t.async.reserve()
 	}
 }
 
-// writeReserved performs the reserved write. It must get the same arguments as reserve, and blocks if the log blocks.
+// writeReserved performs the reserved write. It must get the same data as reserve, and blocks if the log blocks.
 func (t *target) writeReserved(data []byte, pid int) {
 	switch {
 	case len(data) == 0:
@@ -96,13 +97,6 @@ func (t *target) awaitReserved(timeout time.Duration) {
 	t.async.requestOnDrained()
 }
 
-// mark records when, and by which process, the next piece of output was written.
-func (t *target) mark(pid int) {
-	if t.marks != nil {
-		t.file.Mark(t.marks, pid)
-	}
-}
-
 // withFile calls do after the writes so far. If the disk hangs, withFile returns before that call.
 func (t *target) withFile(do func()) {
 	if t.queue != nil {
@@ -112,8 +106,20 @@ func (t *target) withFile(do func()) {
 	do()
 }
 
+// write writes to a target that may block.
 func (t *target) write(data []byte) {
 	_, err := t.out.Write(data)
+	t.report(err)
+}
+
+// writeFile writes to a regular file, and records when and by which process the output was written.
+func (t *target) writeFile(data []byte, pid int) {
+	_, err := t.file.WriteFrom(logfile.Origin{Index: t.marks, Author: t.author, PID: pid}, data)
+	t.report(err)
+}
+
+// report counts and logs the result of a write.
+func (t *target) report(err error) {
 	if err != nil {
 		t.counters.failures.Add(1)
 		reason := redactError(err).Error()

@@ -65,8 +65,7 @@ func (c *Compressor) unregister(w *Writer) {
 	delete(c.writers, w)
 }
 
-// reopenWriters switches all Writers of a path to the current file. Two programs may share a log, and only one
-// of their Writers has rotated it.
+// reopenWriters switches all Writers of a path to the current file, because another process may have rotated the log.
 func (c *Compressor) reopenWriters(path string) error {
 	var writers []*Writer
 	c.mu.Lock()

@@ -74,8 +74,14 @@ func NewDisks() *Disks { return &Disks{devices: map[uint64]*disk{}} }
 // access. If d is nil, there is no limit.
 func (d *Disks) Open(access Access, path string, maxBytes int64, backups int) (*Writer, error) {
 	w := &Writer{path: path, maxBytes: maxBytes, backups: backups, access: access, disks: d, write: (*os.File).Write}
-	defer d.diskForPath(path).acquire().release()
+	on := d.diskForPath(path).acquire()
+	w.leave()
+	defer w.unlock(on)
 	if err := w.open(); err != nil {
+		w.leave()
+		if w.file != nil {
+			w.closeFile()
+		}
 		return nil, err
 	}
 	return w, nil

@@ -197,7 +197,7 @@ func rename(t *testing.T, w *Writer, times int) {
 		if i > 0 {
 			write(t, w, fmt.Sprint(i)+" ")
 		}
-		if err := w.Rotate(); err != nil {
+		if err := w.Rotate(time.Now()); err != nil {
 			t.Fatal(err)
 		}
 	}

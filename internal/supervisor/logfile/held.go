@@ -30,7 +30,6 @@ func (w *Writer) writeHeld() error {
 	if len(held) == 0 || w.stream != nil { // A write to a pipe could wait while the caller holds the lock.
 		return nil
 	}
-	n, err := w.write(w.file, held)
-	w.size += int64(n)
+	_, err := w.append(held)
 	return err
 }

@@ -23,6 +23,7 @@ type Mark struct {
 	Offset int64
 	Time   time.Time
 	PID    int
+	Author Author
 }
 
 const (
@@ -96,9 +97,8 @@ func (m *TimeIndex) ForLog(path string) *LogIndex {
 	return &LogIndex{index: m, path: path}
 }
 
-// Add records that the output starting at the given file and offset was read from process pid at the given
-// time.
-func (l *LogIndex) Add(file uint64, offset int64, at time.Time, pid int) {
+// Add records a mark. The time of the mark is when its output was read.
+func (l *LogIndex) Add(m Mark) {
 	if l == nil {
 		return
 	}
@@ -109,19 +109,20 @@ func (l *LogIndex) Add(file uint64, offset int64, at time.Time, pid int) {
 		marks = &logMarks{LogIndex: *l, count: -1}
 		l.index.logs[l.path] = marks
 	}
-	marks.add(file, offset, at, pid)
+	marks.add(m)
 }
 
 // add does the work of Add. The caller must hold TimeIndex.mu.
-func (l *logMarks) add(file uint64, offset int64, at time.Time, pid int) {
+func (l *logMarks) add(m Mark) {
 	l.isReleased = false
-	if l.last.File == file && l.last.PID == pid && !l.forced && at.Sub(l.last.Time) < markInterval || l.index.closed {
+	continues := l.last.File == m.File && l.last.Offset <= m.Offset && l.last.PID == m.PID && l.last.Author == m.Author
+	if continues && !l.forced && m.Time.Sub(l.last.Time) < markInterval || l.index.closed {
 		return
 	}
-	if at.Sub(l.index.cutoff) < time.Microsecond {
-		at = l.index.cutoff.Add(time.Microsecond)
+	if m.Time.Sub(l.index.cutoff) < time.Microsecond {
+		m.Time = l.index.cutoff.Add(time.Microsecond)
 	}
-	l.last = Mark{File: file, Offset: offset, Time: at, PID: pid}
+	l.last = m
 	l.forced = false
 	// Limit memory use while the disk is unresponsive.
 	if len(l.unwritten) >= maxMarks {
@@ -154,8 +155,8 @@ func (m *TimeIndex) Cutoff() time.Time {
 	return m.cutoff.Truncate(time.Microsecond)
 }
 
-// Time returns the time of the chunk that was just written: the time of its mark, or else the current time.
-func (l *LogIndex) Time() time.Time {
+// Time returns the time of the chunk that process pid has just written: that of its mark, or else the current time.
+func (l *LogIndex) Time(pid int) time.Time {
 	now := time.Now()
 	if l == nil {
 		return now
@@ -166,6 +167,12 @@ func (l *LogIndex) Time() time.Time {
 	marks := l.index.logs[l.path]
 	if marks == nil || now.Sub(marks.last.Time) > time.Second {
 		return now
+	}
+	// Other processes may have written to the same file since.
+	for _, m := range slices.Backward(marks.unwritten) {
+		if m.PID == pid {
+			return m.Time
+		}
 	}
 	return marks.last.Time
 }
@@ -221,7 +228,7 @@ func (l *logMarks) write(fresh []Mark) error {
 		l.count = len(readMarks(name, l.path))
 	}
 	if l.count+len(fresh) > maxMarks {
-		marks := thinMarks(append(readMarks(name, l.path), fresh...))
+		marks := thinMarks(dropOverwritten(append(readMarks(name, l.path), fresh...)))
 		l.count = len(marks)
 		return replaceFile(name, encodeMarks([]byte(l.path+"\n"), marks))
 	}
@@ -248,14 +255,45 @@ func (l *logMarks) write(fresh []Mark) error {
 	return nil
 }
 
-// thinMarks drops every second mark of the older half.
+// thinMarks drops every second mark of the older half. The mark before it then covers the output of both.
 func thinMarks(marks []Mark) []Mark {
 	older := marks[:len(marks)/2]
 	rest := make([]Mark, 0, len(marks))
 	for i := 0; i < len(older); i += 2 {
-		rest = append(rest, older[i])
+		kept := older[i]
+		if i+1 == len(older) {
+			rest = append(rest, kept)
+			break
+		}
+		dropped := older[i+1]
+		if dropped.File == kept.File {
+			kept.Author = kept.Author.join(dropped.Author)
+		} else if i+2 < len(marks) && marks[i+2].File == dropped.File {
+			// The first mark of a file takes the place of the second, so that the file's first lines keep a time.
+			next := &marks[i+2]
+			next.Offset, next.Time, next.Author = dropped.Offset, dropped.Time, next.Author.join(dropped.Author)
+		}
+		if kept.Author.IsSeveral() {
+			kept.PID = 0
+		}
+		rest = append(rest, kept)
 	}
 	return append(rest, marks[len(older):]...)
+}
+
+// dropOverwritten removes the marks of output that a truncation has removed: those for which a later mark of the same
+// file has no greater offset. It reuses the slice.
+func dropOverwritten(marks []Mark) []Mark {
+	lowest := map[uint64]int64{}
+	first := len(marks)
+	for _, m := range slices.Backward(marks) {
+		if offset, isKnown := lowest[m.File]; !isKnown || m.Offset < offset {
+			lowest[m.File] = m.Offset
+			first--
+			marks[first] = m
+		}
+	}
+	return marks[first:]
 }
 
 func replaceFile(name string, data []byte) error {
@@ -265,11 +303,24 @@ func replaceFile(name string, data []byte) error {
 	return os.Rename(name+".new", name)
 }
 
+// authorRecord takes the place of the file ID in a record that is no mark. Such a record has an Author in place of the
+// offset, which applies to the later marks with its PID. A release that knows no authors finds no file with this ID.
+const authorRecord = 0
+
 func encodeMarks(to []byte, marks []Mark) []byte {
-	for _, m := range marks {
-		for _, n := range []uint64{m.File, uint64(m.Offset), uint64(m.Time.UnixMicro()), uint64(m.PID)} {
+	to = slices.Grow(to, markSize*(len(marks)+1))
+	record := func(fields ...uint64) {
+		for _, n := range fields {
 			to = binary.LittleEndian.AppendUint64(to, n)
 		}
+	}
+	authors := map[int]Author{}
+	for _, m := range marks {
+		if author, isKnown := authors[m.PID]; !isKnown || author != m.Author {
+			authors[m.PID] = m.Author
+			record(authorRecord, uint64(m.Author), 0, uint64(m.PID))
+		}
+		record(m.File, uint64(m.Offset), uint64(m.Time.UnixMicro()), uint64(m.PID))
 	}
 	return to
 }
@@ -282,27 +333,42 @@ func readMarks(name, path string) (marks []Mark) {
 	if !ours {
 		return nil
 	}
+	marks = make([]Mark, 0, len(data)/markSize)
+	authors := map[int]Author{}
 	for ; len(data) >= markSize; data = data[markSize:] {
 		n := func(i int) uint64 { return binary.LittleEndian.Uint64(data[8*i:]) }
-		marks = append(marks, Mark{File: n(0), Offset: int64(n(1)), Time: time.UnixMicro(int64(n(2))), PID: int(n(3))})
+		pid := int(n(3))
+		if n(0) == authorRecord {
+			authors[pid] = Author(n(1))
+			continue
+		}
+		at := time.UnixMicro(int64(n(2)))
+		marks = append(marks, Mark{File: n(0), Offset: int64(n(1)), Time: at, PID: pid, Author: authors[pid]})
 	}
 	return marks
 }
 
-// Read returns the marks of a log, grouped by file ID and sorted by offset.
-func (m *TimeIndex) Read(path string) map[uint64][]Mark {
+// Read returns the marks of a log, grouped by file ID and sorted by offset. The paths are the names by which its
+// Writers know the log.
+func (m *TimeIndex) Read(paths ...string) map[uint64][]Mark {
 	if m == nil {
 		return nil
 	}
 	m.Flush()
 	m.fileMu.Lock()
 	defer m.fileMu.Unlock()
-	all := map[uint64][]Mark{}
-	for _, one := range readMarks(m.name(path), path) {
-		all[one.File] = append(all[one.File], one)
+	var marks []Mark
+	for _, path := range paths {
+		marks = append(marks, readMarks(m.name(path), path)...)
 	}
-	for _, marks := range all {
-		slices.SortStableFunc(marks, func(a, b Mark) int { return cmp.Compare(a.Offset, b.Offset) })
+	if len(paths) > 1 {
+		slices.SortStableFunc(marks, func(a, b Mark) int {
+			return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Offset, b.Offset))
+		})
+	}
+	all := map[uint64][]Mark{}
+	for _, one := range dropOverwritten(marks) {
+		all[one.File] = append(all[one.File], one)
 	}
 	return all
 }

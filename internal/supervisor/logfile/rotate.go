@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 )
@@ -17,31 +17,37 @@ func (w *Writer) rotate() error {
 	info, err := w.file.Stat()
 	if err == nil && info.Size() < w.limit {
 		// Another process has truncated the file, for example logrotate with copytruncate.
-		w.size = info.Size()
+		w.log.measure(info.Size(), time.Now())
 		return nil
 	}
 	if err == nil {
 		err = w.startNewFile(info)
 	}
 	if err != nil {
-		w.limit = w.size + w.maxBytes
+		w.limit = w.log.size + w.maxBytes
 		return fmt.Errorf("rotate log: %w", err)
 	}
 	return nil
 }
 
-// Rotate starts a new file regardless of the size limit, unless the current file is empty.
-func (w *Writer) Rotate() error {
+// Rotate starts a new file regardless of the size limit, unless the current file is empty. All Writers of a file call
+// it for the same rotation, so it does nothing if one of them has called it with the same time.
+func (w *Writer) Rotate(due time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.acquire().release()
+	defer w.unlock(w.lock())
 	if w.stream != nil {
+		return nil
+	}
+	w.follow()
+	if w.log.rotated.Equal(due) {
 		return nil
 	}
 	info, err := w.file.Stat()
 	if err == nil && info.Size() > 0 {
 		err = w.startNewFile(info)
 	}
+	w.log.rotated = due
 	if err != nil {
 		return fmt.Errorf("rotate log: %w", err)
 	}
@@ -51,26 +57,27 @@ func (w *Writer) Rotate() error {
 // startNewFile switches to an empty file. If another process has already moved the current file away, the
 // backups are not shifted again, because that would needlessly delete the oldest backup.
 func (w *Writer) startNewFile(current fs.FileInfo) error {
-	if named, err := os.Stat(w.path); err != nil || !os.SameFile(named, current) {
+	if !w.isNamed(current) {
 		return w.open()
 	}
-	if w.backups <= 0 {
+	r := w.retention()
+	if r.backups <= 0 {
 		if err := w.file.Truncate(0); err != nil {
 			return err
 		}
-		w.size = 0
+		w.log.size, w.log.end = 0, 0
 		w.limit = w.maxBytes
 		w.notifyRotated()
 		return nil
 	}
-	if err := w.shiftBackups(); err != nil {
+	if err := r.shiftBackups(); err != nil {
 		return err
 	}
 	if err := w.open(); err != nil {
 		return err
 	}
-	if w.compressor != nil {
-		w.compressor.enqueue(w.path)
+	if r.compressor != nil {
+		r.compressor.enqueue(r.path)
 	}
 	w.notifyRotated()
 	return nil
@@ -78,18 +85,18 @@ func (w *Writer) startNewFile(current fs.FileInfo) error {
 
 // shiftBackups increments the number of every file of the log. Without a Compressor, .gz files stay in place as
 // they do with Supervisor, except for those that a Compressor created earlier.
-func (w *Writer) shiftBackups() error {
-	if w.compressor != nil {
-		w.compressor.renames.Lock()
-		defer w.compressor.renames.Unlock()
+func (r retention) shiftBackups() error {
+	if r.compressor != nil {
+		r.compressor.renames.Lock()
+		defer r.compressor.renames.Unlock()
 	}
-	h := History{path: w.path}
-	// Scan the existing files instead of trying every number up to w.backups, which may be huge.
+	h := History{path: r.path}
+	// Scan the existing files instead of trying every number up to r.backups, which may be huge.
 	for f := range h.scan {
-		if f.number >= w.backups {
+		if f.number >= r.backups {
 			break
 		}
-		if !f.isCompressed || f.number > 0 && (w.compressor != nil || f.hasOrigin) {
+		if !f.isCompressed || f.number > 0 && (r.compressor != nil || f.hasOrigin) {
 			h.files = append(h.files, f)
 		}
 	}
@@ -101,7 +108,7 @@ func (w *Writer) shiftBackups() error {
 			return err
 		}
 		to.isCompressed = !f.isCompressed
-		if to.number == w.backups && (f.isCompressed || w.compressor != nil || h.isCompressedByUs(to.number)) {
+		if to.number == r.backups && (f.isCompressed || r.compressor != nil || h.isCompressedByUs(to.number)) {
 			// The oldest backup may exist in the other form (plain or compressed), which the rename did not
 			// overwrite.
 			_ = safepath.Remove(h.name(to))
@@ -114,7 +121,7 @@ func (w *Writer) shiftBackups() error {
 func (w *Writer) reopenIfMoved() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.acquire().release()
+	defer w.unlock(w.lock())
 	if w.stream != nil {
 		return nil
 	}
@@ -123,7 +130,7 @@ func (w *Writer) reopenIfMoved() error {
 		// The Writer is closed.
 		return nil
 	}
-	if named, err := os.Stat(w.path); err == nil && os.SameFile(named, current) {
+	if w.isNamed(current) {
 		return nil
 	}
 	return w.open()

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -17,6 +18,7 @@ import (
 
 // A Writer appends chunks to a log file and rotates it. It is safe for concurrent use, and Close interrupts a
 // Write that is blocked on a pipe. A new Writer for the same path can continue where an earlier Writer stopped.
+// Several Writers may have the same file open; see sharedLog.
 type Writer struct {
 	path     string
 	maxBytes int64
@@ -26,13 +28,14 @@ type Writer struct {
 	file *os.File
 	// stream is set for pipes, devices and inherited descriptors, which are never rotated or removed.
 	stream *stream
-	id     uint64
-	// size is the size of a regular file in bytes, not counting writes by other processes.
-	size int64
+	// key identifies file. It is zero for a stream, and after Close.
+	key fileKey
+	// log is never nil. Its lock comes after mu, and unexported methods expect both to be held.
+	log *sharedLog
 	// limit is the size that triggers the next rotation. It exceeds maxBytes after a failed rotation.
 	limit int64
 
-	// lastCheck is when recreateIfRemoved last checked the file.
+	// lastCheck is when checkFile last checked the file.
 	lastCheck time.Time
 	// recreateErr is the error from the last attempt to recreate a removed file, or nil.
 	recreateErr error
@@ -78,7 +81,9 @@ func (w *Writer) SetWriteFunc(write func(*os.File, []byte) (int, error)) { w.wri
 // Close are still compressed afterwards.
 func (w *Writer) Compress(c *Compressor) {
 	if w.stream == nil {
+		w.log.mu.Lock()
 		w.compressor = c
+		w.log.mu.Unlock()
 		c.register(w)
 	}
 }
@@ -99,7 +104,10 @@ func (w *Writer) MayWait() bool {
 //
 // If the rotation fails, Write returns the error with n == len(p). The chunk is safe in the old file, which
 // stays in use for another maxBytes.
-func (w *Writer) Write(p []byte) (n int, err error) {
+func (w *Writer) Write(p []byte) (n int, err error) { return w.WriteFrom(Origin{}, p) }
+
+// WriteFrom is like Write, and records that the chunk was read from the given origin just now.
+func (w *Writer) WriteFrom(from Origin, p []byte) (n int, err error) {
 	w.mu.Lock()
 	if s := w.stream; s != nil {
 		// Unlock first, so that a full pipe does not block Reopen and Close.
@@ -107,15 +115,24 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 		return w.writeStream(s, p)
 	}
 	defer w.mu.Unlock()
-	defer w.disk.acquire().release()
-	if err := w.recreateIfRemoved(); err != nil {
+	defer w.unlock(w.lock())
+	now := time.Now()
+	if err := w.checkFile(now); err != nil {
 		return w.hold(p, err)
 	}
-	n, err = w.write(w.file, p)
-	w.size += int64(n)
-	if err == nil && w.maxBytes > 0 && w.size >= w.limit {
+	w.log.mark(from, now)
+	n, err = w.append(p)
+	if err == nil && w.maxBytes > 0 && w.log.size >= w.limit {
 		err = w.rotate()
 	}
+	return n, err
+}
+
+// append writes to the current file, and counts the bytes.
+func (w *Writer) append(p []byte) (int, error) {
+	n, err := w.write(w.file, p)
+	w.log.size += int64(n)
+	w.log.end += int64(n)
 	return n, err
 }
 
@@ -140,27 +157,32 @@ func (w *Writer) writeStream(s *stream, chunk []byte) (int, error) {
 func (w *Writer) Recreate() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.acquire().release()
+	defer w.unlock(w.lock())
 	if w.stream != nil {
 		return nil
 	}
 	w.lastCheck = time.Time{}
-	return w.recreateIfRemoved()
+	return w.checkFile(time.Now())
 }
 
-// removalCheckInterval is how often Write checks whether its file was removed. Checking every time would take a
+// checkInterval is how often Write checks whether its file was removed or truncated. Checking every time would take a
 // third of the time of a short write.
-const removalCheckInterval = 100 * time.Millisecond
+const checkInterval = 100 * time.Millisecond
 
-// recreateIfRemoved recreates a removed file, checking at most once per removalCheckInterval. The caller must
-// hold mu.
-func (w *Writer) recreateIfRemoved() error {
-	if time.Since(w.lastCheck) < removalCheckInterval {
+// checkFile changes to the file that other Writers have started. At most once per checkInterval, it also measures the
+// file, and recreates it if it was removed.
+func (w *Writer) checkFile(now time.Time) error {
+	w.follow()
+	if now.Sub(w.lastCheck) < checkInterval {
 		return w.recreateErr
 	}
+	w.lastCheck, w.recreateErr = now, nil
 	var s unix.Stat_t
-	w.recreateErr = nil
-	if unix.Fstat(int(w.file.Fd()), &s) == nil && s.Nlink == 0 {
+	if unix.Fstat(int(w.file.Fd()), &s) != nil {
+		return nil // The write reports what is wrong.
+	}
+	w.log.measure(s.Size, now)
+	if s.Nlink == 0 {
 		// If logrotate or another Writer has already created a new file, the callback is not called.
 		_, missing := os.Lstat(w.path)
 		w.recreateErr = w.open()
@@ -168,20 +190,7 @@ func (w *Writer) recreateIfRemoved() error {
 			w.onRecreate()
 		}
 	}
-	w.lastCheck = time.Now()
 	return w.recreateErr
-}
-
-// Mark records in the index that the next chunk of this log was read from process pid just now.
-func (w *Writer) Mark(l *LogIndex, pid int) {
-	w.mu.Lock()
-	id := w.id
-	size := w.size
-	isStream := w.stream != nil
-	w.mu.Unlock()
-	if !isStream {
-		l.Add(id, size, time.Now(), pid)
-	}
 }
 
 // Reopen opens the path again and releases the old file, which may have been moved away. Supervisor does this
@@ -189,7 +198,7 @@ func (w *Writer) Mark(l *LogIndex, pid int) {
 func (w *Writer) Reopen() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.acquire().release()
+	defer w.unlock(w.lock())
 	return w.open()
 }
 
@@ -198,11 +207,11 @@ func (w *Writer) Reopen() error {
 func (w *Writer) Clear() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.acquire().release()
+	defer w.unlock(w.lock())
 	if w.stream != nil {
 		return nil
 	}
-	if err := safepath.Remove(w.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := safepath.Remove(w.ownName()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("clear log: %w", err)
 	}
 	return w.open()
@@ -215,11 +224,12 @@ func (w *Writer) Close() error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	defer w.disk.acquire().release()
+	defer w.unlock(w.lock())
 	var err error
 	if len(w.held) > 0 {
 		err = w.open()
 	}
+	w.leave()
 	return errors.Join(err, w.closeFile())
 }
 
@@ -233,6 +243,31 @@ func (w *Writer) closeFile() error {
 
 // open opens the path and makes it the current file. If opening fails, the Writer is unchanged.
 func (w *Writer) open() error {
+	// Another Writer may rotate the file before this one has got their common lock. The limit is for file systems on
+	// which a name and an open file never look the same.
+	const maxMismatches = 10
+	for mismatches := 0; ; {
+		if err := w.openOnce(); err != nil {
+			return err
+		}
+		if w.isBehind() {
+			continue
+		}
+		info, err := w.file.Stat()
+		if err != nil || w.stream != nil {
+			return w.writeHeld()
+		}
+		if w.isNamed(info) || mismatches == maxMismatches {
+			w.log.measure(info.Size(), time.Now())
+			w.log.size = info.Size()
+			return w.writeHeld()
+		}
+		mismatches++
+	}
+}
+
+// openOnce is one attempt of open.
+func (w *Writer) openOnce() error {
 	// O_NONBLOCK keeps open(2) from blocking on a FIFO without a reader. It has no effect on regular files.
 	const flags = os.O_WRONLY | os.O_APPEND | unix.O_NONBLOCK
 	f, err := safepath.OpenFile(w.path, flags, 0)
@@ -263,9 +298,13 @@ func (w *Writer) open() error {
 	if inherited && info.Mode().IsRegular() {
 		enableAppend(fd)
 	}
-	w.id, w.size, w.limit, w.disk = ID(f), info.Size(), w.maxBytes, w.disks.diskForFile(w.path, info)
-	w.recreateErr = nil
-	return w.writeHeld()
+	key := fileKey{}
+	if w.stream == nil {
+		key = fileKey{device: info.Sys().(*syscall.Stat_t).Dev, id: ID(f)}
+	}
+	w.share(key)
+	w.limit, w.disk, w.recreateErr = w.maxBytes, w.disks.diskForFile(w.path, info), nil
+	return nil
 }
 
 // IsPersistent reports whether output written to path can be read back. It cannot from a pipe or device, nor

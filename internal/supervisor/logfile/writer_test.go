@@ -499,7 +499,7 @@ func TestRemovedLog(t *testing.T) {
 	do(os.Mkdir(dir, 0o755))
 	w := newWriter(t, path, 0, 0)
 	write := func(text string) error {
-		w.lastCheck = time.Time{} // Pretend that removalCheckInterval has passed.
+		w.lastCheck = time.Time{} // Pretend that checkInterval has passed.
 		_, err := w.Write([]byte(text))
 		return err
 	}

@@ -69,7 +69,7 @@ func NewFollower(q Query) *Follower {
 
 // Add queues a copy of a chunk, unless the query excludes its process or stream. It does not block.
 func (f *Follower) Add(p Chunk) {
-	if !f.q.Names.Has(p.Name) || f.q.Stream != "" && f.q.Stream != p.Stream {
+	if !f.q.selects(p.Name, p.Stream) {
 		return
 	}
 	if f.queued.Load() > maxQueued {

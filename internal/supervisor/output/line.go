@@ -56,6 +56,11 @@ func (q *Query) bounds() bounds {
 	return bounds{since: formatTime(q.Since), until: formatTime(q.Until)}
 }
 
+// selects reports whether the query asks for a stream of a process.
+func (q *Query) selects(name, stream string) bool {
+	return q.Names.Has(name) && (q.Stream == "" || q.Stream == stream)
+}
+
 func (q *Query) wants(l *Line, b bounds) bool {
 	return b.contains(l.Time) && (q.Grep == nil || q.Grep.MatchString(q.Hider.Hide(l.Text)))
 }

@@ -28,9 +28,7 @@ type Logs struct {
 
 // Each yields the matching lines, oldest first. Lines without a time come first, ordered by process name.
 func (l *Logs) Each(ctx context.Context, q Query, yield func(*Line) error) error {
-	sources := slices.DeleteFunc(slices.Clone(l.Sources), func(s Source) bool {
-		return !q.Names.Has(s.Name) || q.Stream != "" && q.Stream != s.Stream || s.Path == ""
-	})
+	sources := l.files(&q)
 	if q.Limit >= 0 {
 		return l.yieldNewest(ctx, sources, q, yield)
 	}
@@ -38,7 +36,7 @@ func (l *Logs) Each(ctx context.Context, q Query, yield func(*Line) error) error
 }
 
 // yieldNewest yields the newest matching lines. It reads each log backwards only as far as necessary.
-func (l *Logs) yieldNewest(ctx context.Context, sources []Source, q Query, yield func(*Line) error) error {
+func (l *Logs) yieldNewest(ctx context.Context, sources []*file, q Query, yield func(*Line) error) error {
 	if q.Limit == 0 && q.OnPartial == nil {
 		return nil
 	}
@@ -68,7 +66,7 @@ func (l *Logs) yieldNewest(ctx context.Context, sources []Source, q Query, yield
 
 // newestOf returns the lines of one log that may be among the newest, and the errors for unreadable files.
 func (l *Logs) newestOf(
-	ctx context.Context, s Source, q *Query, found []Line,
+	ctx context.Context, s *file, q *Query, found []Line,
 ) (lines []Line, failures []error, err error) {
 	h, err := s.open()
 	if err != nil {
@@ -77,7 +75,7 @@ func (l *Logs) newestOf(
 	if h == nil {
 		return nil, nil, nil
 	}
-	f := l.newFilter(s, q)
+	f := l.newFilter(s, h, q)
 	seen := 0
 	for line, err := range h.LinesBack(logfile.Span{}) {
 		seen++
@@ -92,7 +90,8 @@ func (l *Logs) newestOf(
 		if f.b.until != "" && one.Time > f.b.until {
 			continue
 		}
-		if one.Time < f.b.since || len(lines) == q.Limit || len(found) == q.Limit && one.Time < found[0].Time {
+		isTooOld := one.Time < f.b.since && !f.isUndated
+		if isTooOld || len(lines) == q.Limit || len(found) == q.Limit && one.Time < found[0].Time {
 			break
 		}
 		if wanted {
@@ -112,7 +111,7 @@ func (l *Logs) errorLine(err error) *Line {
 func byTime(a, b Line) int { return strings.Compare(a.Time, b.Time) }
 
 // yieldAll merges the logs and yields all matching lines.
-func (l *Logs) yieldAll(ctx context.Context, sources []Source, q Query, yield func(*Line) error) error {
+func (l *Logs) yieldAll(ctx context.Context, sources []*file, q Query, yield func(*Line) error) error {
 	budget := maxBuffered / max(len(sources), 1)
 	m := &readerHeap{}
 	for i, s := range sources {

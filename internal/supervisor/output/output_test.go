@@ -63,7 +63,8 @@ func (l *lab) write(name string, ms int, text string) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	l.marks.ForLog(w.Path()).Add(logfile.ID(file), info.Size(), begin.Add(time.Duration(ms)*time.Millisecond), 7)
+	at := begin.Add(time.Duration(ms) * time.Millisecond)
+	l.marks.ForLog(w.Path()).Add(logfile.Mark{File: logfile.ID(file), Offset: info.Size(), Time: at, PID: 7})
 	if _, err := w.Write([]byte(text)); err != nil {
 		l.t.Fatal(err)
 	}

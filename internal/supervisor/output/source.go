@@ -54,15 +54,20 @@ func (s Source) open() (*logfile.History, error) {
 
 // lineFilter converts the raw lines of a source to Lines and applies the query.
 type lineFilter struct {
-	Source
-	node  string
-	index *logfile.TimeIndex
-	q     *Query
-	b     bounds
+	log     *file
+	history *logfile.History
+	node    string
+	index   *logfile.TimeIndex
+	q       *Query
+	b       bounds
 
 	// file is the ID of the file that contained the previous line.
 	file  uint64
 	marks []logfile.Mark
+	// isUndated is the result of isUndatedSince for that file.
+	isUndated bool
+	// beganLater is true if the file before that one was still written after Query.Until.
+	beganLater bool
 	// cutoff is the offset in that file of the first output after Query.Until.
 	cutoff int64
 	last   *logfile.Mark
@@ -70,15 +75,24 @@ type lineFilter struct {
 	time string
 }
 
-func (l *Logs) newFilter(s Source, q *Query) lineFilter {
-	return lineFilter{Source: s, node: l.Node, index: l.Marks, q: q, b: q.bounds()}
+func (l *Logs) newFilter(log *file, h *logfile.History, q *Query) lineFilter {
+	return lineFilter{log: log, history: h, node: l.Node, index: l.Marks, q: q, b: q.bounds()}
+}
+
+// isUndatedSince reports whether the i-th file of a log is a rotated file without marks that has changed since the
+// given time. logrotate makes such files when it copies or compresses. Their lines have no times, so all are shown.
+func isUndatedSince(h *logfile.History, i int, marks []logfile.Mark, since time.Time) bool {
+	return i >= 0 && h.Files()[i].IsRotated() && len(marks) == 0 && !h.Files()[i].Changed.Before(since)
 }
 
 // loadMarks reads the time marks of a file. The file is already open, so the marks cover all data that will be
 // read.
 func (f *lineFilter) loadMarks(file uint64) {
 	f.file = file
-	f.marks = f.index.Read(f.Path)[file]
+	f.marks = f.index.Read(f.log.paths...)[file]
+	files, at := f.history.Files(), f.history.Index(file)
+	f.isUndated = !f.log.Formatted && isUndatedSince(f.history, at, f.marks, f.q.Since)
+	f.beganLater = !f.q.Until.IsZero() && at+1 < len(files) && files[at+1].Changed.After(f.q.Until)
 	f.cutoff = math.MaxInt64
 	if i := slices.IndexFunc(f.marks, func(m logfile.Mark) bool { return m.Time.After(f.q.Until) }); i >= 0 &&
 		!f.q.Until.IsZero() {
@@ -89,13 +103,14 @@ func (f *lineFilter) loadMarks(file uint64) {
 // convert returns a log line as a Line and reports whether it matches the query. The time is empty if no mark
 // precedes the end of the line. For a line that does not match, only the time is meaningful.
 func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
-	line = Line{Node: f.node, Name: f.Name, Stream: f.Stream}
-	if f.Formatted {
+	line = Line{Node: f.node, Name: f.log.Name, Stream: f.log.Stream}
+	if f.log.Formatted {
 		if e, ok := logfile.ParseEntry(l.Text); ok {
 			line.Time = formatTime(e.Time)
 			line.PID = e.PID
 			line.Text = e.Text
-			return line, line.Time >= f.NotBefore && f.q.wants(&line, f.b)
+			isSelected := e.Name == "" || f.log.attribute(&line, logfile.AuthorOf(e.Name, e.Stream), f.q)
+			return line, isSelected && line.Time >= f.log.NotBefore && f.q.wants(&line, f.b)
 		}
 	}
 	if l.File != f.file {
@@ -109,6 +124,9 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 		}
 		line.Time = f.time
 		line.PID = f.last.PID
+		if !f.log.attribute(&line, f.last.Author, f.q) {
+			return line, false
+		}
 	}
 	if f.q.OnPartial != nil && l.Offset < f.cutoff && (l.IsPartial || end >= f.cutoff) {
 		line.Text = string(l.Text[:min(int64(len(l.Text)), f.cutoff-l.Offset)])
@@ -116,7 +134,8 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 			return line, false
 		}
 	}
-	if line.Time < f.NotBefore || !f.b.contains(line.Time) || !f.q.matches(l.Text) {
+	isInRange := f.b.contains(line.Time) || f.isUndated && !f.beganLater
+	if line.Time < f.log.NotBefore || !isInRange || !f.q.matches(l.Text) {
 		return line, false
 	}
 	line.Text = string(l.Text)
@@ -125,7 +144,8 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 
 // reader reads the matching lines of a source in batches. Between batches, it holds no open file and no marks.
 type reader struct {
-	Source
+	log     *file
+	history *logfile.History
 	// number is the index of the source, which breaks ties between equal times.
 	number int
 	logs   *Logs
@@ -137,17 +157,18 @@ type reader struct {
 }
 
 // newReader returns a reader positioned where matching lines may start, or nil if the log does not exist.
-func (l *Logs) newReader(number int, s Source, q *Query) (*reader, error) {
+func (l *Logs) newReader(number int, s *file, q *Query) (*reader, error) {
 	h, err := s.open()
 	if h == nil {
 		return nil, err
 	}
 	return &reader{
-		Source: s,
-		number: number,
-		logs:   l,
-		q:      q,
-		lines:  h.Reader(startPosition(h, l.Marks.Read(s.Path), q.Since)),
+		log:     s,
+		history: h,
+		number:  number,
+		logs:    l,
+		q:       q,
+		lines:   h.Reader(startPosition(h, l.Marks.Read(s.paths...), q.Since)),
 	}, nil
 }
 
@@ -172,6 +193,9 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 			first.File = files[i].ID
 		}
 		marks := all[files[i].ID]
+		if isUndatedSince(h, i, marks, since) {
+			return logfile.Position{File: files[i].ID}
+		}
 		if len(marks) == 0 || marks[len(marks)-1].Time.Before(since) && i > 0 && begins(files[i-1].ID) {
 			continue
 		}
@@ -210,7 +234,7 @@ func (r *reader) peek(ctx context.Context, budget int) (*Line, error) {
 
 // fill reads the next batch of matching lines, up to about the given number of bytes.
 func (r *reader) fill(ctx context.Context, budget int) error {
-	f := r.logs.newFilter(r.Source, r.q)
+	f := r.logs.newFilter(r.log, r.history, r.q)
 	r.buffered = nil
 	r.isDone = true
 	seen := 0

@@ -16,9 +16,12 @@ const sourceOf = ({ p, app, node, channel }) => ({
 // nameColour maps a name to one of five colour classes, always the same one.
 const nameColour = (name) => `f${2 + ([...name].reduce((sum, c) => (sum * 31 + c.charCodeAt(0)) % 9973, 0) % 5)}`;
 
+// A name such as worker:* or mailer,web stands for the processes that share a file, and has no page.
+const author = (l) => /[*,]/.test(l.name) ? l.name : html`<${ProcessLink} name=${l.name} query=${{ node: l.node }} />`;
+
 const prefix = (l) => l.name && html`<span class="by">${l.time ? formatTime(Date.parse(l.time) / 1000)
   : '--:--:--'} ${state.cluster.clustered && `${l.node} `}<span
-  class=${nameColour(l.name)}><${ProcessLink} name=${l.name} query=${{ node: l.node }} /></span> </span>`;
+  class=${nameColour(l.name)}>${author(l)}</span> </span>`;
 
 export function LogsPage({ query }) {
   const { nodes, apps, cluster } = useStore('cluster');

@@ -1,0 +1,117 @@
+package output
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/logfile"
+)
+
+// unknownName is the name of a line whose process is not among the sources, for example because it was removed.
+const unknownName = "*"
+
+// A file is a log that is read once, however many sources write to it. Its Source describes the lines whose author is
+// not recorded: Name covers all the sources, as in "worker:*" or "mailer,web".
+type file struct {
+	Source
+	// paths has each spelling of the path, because each has its own marks.
+	paths []string
+	// names has the name of each process that writes to the file.
+	names []string
+	// authors maps the result of Author.Process to the name, for all sources of the node.
+	authors map[logfile.Author]string
+}
+
+// files returns the logs that q selects. It touches no other log, whose disk may hang.
+func (l *Logs) files(q *Query) (files []*file) {
+	type inode struct{ device, number uint64 }
+	authors, byPath, byInode := map[logfile.Author]string{}, map[string]*file{}, map[inode]*file{}
+	for _, s := range l.Sources {
+		authors[logfile.AuthorOf(s.Name, s.Stream).Process()] = s.Name
+		path := filepath.Clean(s.Path)
+		if s.Path == "" || !q.selects(s.Name, s.Stream) || byPath[path] != nil {
+			continue
+		}
+		f := &file{Source: s, authors: authors}
+		byPath[path] = f
+		if info, err := os.Stat(s.Path); err == nil && logfile.IsPersistent(s.Path) {
+			stat := info.Sys().(*syscall.Stat_t)
+			key := inode{device: stat.Dev, number: stat.Ino}
+			if same := byInode[key]; same != nil {
+				byPath[path] = same
+				continue
+			}
+			byInode[key] = f
+			if target, err := filepath.EvalSymlinks(s.Path); err == nil && byPath[target] == nil {
+				byPath[target] = f
+			}
+		}
+		files = append(files, f)
+	}
+	for _, s := range l.Sources {
+		if f := byPath[filepath.Clean(s.Path)]; f != nil {
+			f.add(s)
+		}
+	}
+	for _, f := range files {
+		f.Name = commonName(f.names)
+	}
+	return files
+}
+
+// add notes that a source writes to the file.
+func (f *file) add(s Source) {
+	f.Formatted = f.Formatted || s.Formatted
+	f.NotBefore = max(f.NotBefore, s.NotBefore)
+	f.names = append(f.names, s.Name)
+	if slices.Contains(f.paths, s.Path) {
+		return
+	}
+	f.paths = append(f.paths, s.Path)
+	if s.Path != f.Path && isLink(f.Path) && !isLink(s.Path) {
+		f.Path = s.Path // The rotated files are beside the file itself.
+	}
+}
+
+func isLink(path string) bool {
+	_, err := os.Readlink(path)
+	return err == nil
+}
+
+// commonName returns a list that covers all the names, with GROUP:* for several processes of a group.
+func commonName(names []string) string {
+	var list []string
+	places := map[string]int{}
+	for _, name := range names {
+		group := process.ParseNamespec(name).Group
+		if i, isListed := places[group]; !isListed {
+			places[group] = len(list)
+			list = append(list, name)
+		} else if list[i] != name {
+			list[i] = group + ":*"
+		}
+	}
+	return strings.Join(list, ",")
+}
+
+// attribute gives a line the name and the stream of its author, as far as they are known. It reports whether q may
+// have asked for that author.
+func (f *file) attribute(line *Line, author logfile.Author, q *Query) (isSelected bool) {
+	if author == 0 || author.IsSeveral() && f.Name != f.names[0] {
+		return true
+	}
+	if stream := author.Stream(); stream != "" {
+		line.Stream = stream
+	}
+	name, isKnown := f.authors[author.Process()]
+	if !isKnown {
+		line.Name = unknownName
+		return q.Stream == "" || q.Stream == line.Stream
+	}
+	line.Name = name
+	return q.selects(name, line.Stream)
+}
