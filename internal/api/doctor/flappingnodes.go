@@ -12,15 +12,32 @@ import (
 // Losses has the last few times at which one node has lost each of the others, by identifier and oldest first.
 type Losses map[string][]time.Time
 
-// LossesIn returns the losses that the node with the given view has seen. The result is never nil.
+// cutSpread is how far apart a node that is cut off may notice the losses of its peers.
+const cutSpread = 10 * time.Second
+
+// LossesIn returns the losses that the node with the given view has seen, except while it was cut off itself. The result
+// is never nil.
 func LossesIn(v *cluster.View) Losses {
 	losses := Losses{}
 	for _, i := range v.Instances {
-		if len(i.Losses) > 0 {
-			losses[i.Identifier] = i.Losses
+		for _, at := range i.Losses {
+			if !wasCutOff(v, at) {
+				losses[i.Identifier] = append(losses[i.Identifier], at)
+			}
 		}
 	}
 	return losses
+}
+
+// wasCutOff reports whether the node with the given view has lost most of its cluster at about that time.
+func wasCutOff(v *cluster.View, at time.Time) bool {
+	lost := 0
+	for _, i := range v.Instances {
+		if slices.ContainsFunc(i.Losses, func(loss time.Time) bool { return loss.Sub(at).Abs() < cutSpread }) {
+			lost++
+		}
+	}
+	return 2*lost > len(v.Instances)
 }
 
 // FlappingNodes reports the running nodes that most other nodes have lost as often as a flapping program is restarted.
