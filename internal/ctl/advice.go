@@ -18,6 +18,8 @@ type adviceLog struct {
 	failedStarts []string
 	// updatedGroups names the groups that update has added or changed.
 	updatedGroups []string
+	// foundChanges is set if the daemon has read its files again, and has found a difference.
+	foundChanges bool
 }
 
 func (l *adviceLog) record(change func()) {
@@ -36,6 +38,12 @@ func (l *adviceLog) recordError(err error) {
 
 func (l *adviceLog) recordFailedStart(name string) {
 	l.record(func() { l.failedStarts = append(l.failedStarts, name) })
+}
+
+func (l *adviceLog) recordReload(found changes) {
+	if len(found.added)+len(found.changed)+len(found.removed) > 0 {
+		l.record(func() { l.foundChanges = true })
+	}
 }
 
 func (l *adviceLog) recordUpdate(found changes) {

@@ -149,7 +149,7 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 		files = append(files, rpc.Member{Name: e.Name(), Value: set[e.Name()]})
 	}
 	if len(others) > 0 {
-		fmt.Fprintf(c.errOut, "left out: %s\n", console.Sanitize(strings.Join(others, ", ")))
+		c.noteSkippedFiles(others)
 	}
 	c.noteSubfolders(words[0], others)
 	if err := config.CheckSet(set); err != nil {

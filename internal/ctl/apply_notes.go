@@ -28,6 +28,16 @@ func (c *control) announceDuration(plan ops.SetPlan) {
 	}
 }
 
+// noteSkippedFiles lists the entries of a folder that do not belong to its set. A person also reads why a script among
+// them does not reach the nodes.
+func (c *control) noteSkippedFiles(names []string) {
+	reason := ""
+	if isTerminal(c.errOut) {
+		reason = " (a set carries no code: install scripts on each node, or deploy them as an app)"
+	}
+	c.notef("left out: %s%s", strings.Join(names, ", "), reason)
+}
+
 // noteSubfolders explains that a set cannot have subfolders, if a skipped subfolder contains configuration files.
 func (c *control) noteSubfolders(folder string, leftOut []string) {
 	for _, name := range leftOut {

@@ -11,6 +11,7 @@ var commands = commandTable{
 	diagnosisTopic,
 	logsTopic,
 	configurationTopic,
+	appsTopic,
 	daemonTopic,
 	accessTopic,
 	remoteTopic,

@@ -74,16 +74,6 @@ var accessTopic = topic{
 			run:        token,
 		},
 		{
-			name:       "secret",
-			summary:    "set, list and remove the secret variables of an app",
-			example:    "list shop",
-			maxArgs:    unlimited,
-			passesArgs: true,
-			verbs:      []string{"set", "import", "list", "rm"},
-			findVerb:   findSecretVerb,
-			run:        manageSecrets,
-		},
-		{
 			name:            "join-token",
 			summary:         "create a token that lets a host join the cluster",
 			example:         "--expires 2h --uses 3",

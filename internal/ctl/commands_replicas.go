@@ -1,7 +1,5 @@
 package ctl
 
-import "github.com/supvisors/supvisors/internal/apps/runstream"
-
 // replicasTopic has the commands that show and change the number and the placement of replicas.
 var replicasTopic = topic{
 	title: "Replicas",
@@ -28,31 +26,6 @@ var replicasTopic = topic{
 			wording:         plainWording,
 			run:             scale,
 			maxArgs:         unlimited,
-		},
-		{
-			name:        "run",
-			completes:   argApplication,
-			summary:     "run a command with the user, folder and environment of an app",
-			example:     "shop -- ./manage.py migrate",
-			flags:       []flag{oneNodeFlag},
-			usageStatus: runstream.StatusFailed,
-			validate:    validateOneOff,
-			run:         runOneOff,
-			addAdvice:   adviseRunInFolderApp,
-			maxArgs:     unlimited,
-		},
-		{
-			name:            "data",
-			completes:       argApplication,
-			summary:         "show, save, move and restore the data of apps",
-			example:         "shop",
-			flags:           []flag{outputFlag},
-			maxArgs:         1,
-			argCountMessage: "takes an app, or begins with save, move or restore",
-			verbs:           []string{"save", "move", "restore"},
-			findVerb:        findDataVerb,
-			wording:         plainWording,
-			run:             listData,
 		},
 		{
 			name:      "rebalance",

@@ -72,10 +72,3 @@ func adviseRunInFolderApp(ctx context.Context, c *control, in *invocation) {
 		c.advisef("%srun %s --", folderAppHint, app)
 	}
 }
-
-// adviseDeploy suggests deploy to a user who may expect reread or update to read the file of the current folder.
-func adviseDeploy(_ context.Context, c *control, in *invocation) {
-	if app := readFolderApp(); app != "" && (len(in.names) == 0 || slices.Contains(in.names, app)) {
-		c.advisef("%s does not read ./%s. To apply that file to %s, write: deploy", in.name, config.AppFile, app)
-	}
-}

@@ -93,10 +93,16 @@ func help(ctx context.Context, c *control, in *invocation) error {
 }
 
 // explainCommand implements "help COMMAND". For a command of Supervisor or Supvisors, the standard output must match
-// the original, so all additions are advice.
+// the original, so all additions are advice. On a terminal, the title of a topic that is no command lists that topic.
 func (c *control) explainCommand(words []string) {
 	cmd, surplus := c.commands.resolve(words)
+	topics := c.commands.topicsNamed(strings.Join(words, " "))
 	switch {
+	case cmd == nil && len(topics) > 0 && isTerminal(c.out):
+		fmt.Fprint(c.out, strings.TrimPrefix(topics.overview(), "\n"))
+	case cmd == nil && len(topics) > 0:
+		c.printf("*** No help on %s", strings.Join(words, " "))
+		c.advise(topics.overview())
 	case cmd == nil, len(surplus) > 0, cmd.name == "EOF":
 		c.printf("*** No help on %s", strings.Join(words, " "))
 		if len(words) == 1 {

@@ -19,20 +19,21 @@ type route struct {
 // routes is what "help" shows on a terminal. The first route is the one that the README and the tutorial teach.
 var routes = []route{
 	{
-		advice: `Form a cluster with "supvisors cluster init" and "supvisors join". Give plain
-programs the option "replicas", and apply their folder. Add rules to that folder
-for start sequences, or if you come from Python Supvisors.`,
-		commands: []string{"apply", "apps", "nodes", "status", "logs", "why", "doctor", "stop", "start", "restart"},
+		advice: `Form a cluster with "supvisors cluster init" and "supvisors join". Give programs
+the option "replicas", or keep your rules of Supvisors, and apply their folder.`,
+		commands: []string{
+			"apply", "apps", "nodes", "status", "logs", "why", "doctor", "stop", "start", "restart", "scale", "dashboard",
+		},
 	},
 	{
 		advice:   "To ship your code too, deploy an app.",
-		commands: []string{"init", "deploy", "rollback", "data", "login"},
+		commands: []string{"init", "deploy", "rollback", "login"},
 	},
 }
 
 const dailyFooter = `
 "help COMMAND" explains a command. "help all" lists all other commands too, such
-as update, plan, scale, secret, top, history, crashes, drain and upgrade.
+as update, plan, secret, data, top, history, crashes, drain and upgrade.
 `
 
 // dailyOverview lists the routes, each with its advice and the summaries of its commands.
@@ -46,6 +47,17 @@ func (t commandTable) dailyOverview() string {
 		daily = append(daily, group)
 	}
 	return daily.overview()
+}
+
+// topicsNamed returns the topics with a title, in any case. "cluster" selects all titles that begin with "Cluster:".
+func (t commandTable) topicsNamed(title string) (found commandTable) {
+	for _, topic := range t {
+		heading, _, _ := strings.Cut(topic.title, ":")
+		if strings.EqualFold(topic.title, title) || strings.EqualFold(heading, title) {
+			found = append(found, topic)
+		}
+	}
+	return found
 }
 
 // overview lists all commands by topic, each with its summary.

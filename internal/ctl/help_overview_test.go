@@ -32,9 +32,30 @@ func TestHelpLeadsWithTheRouteOfTheTutorial(t *testing.T) {
 	}
 }
 
-func TestHelpFlagListsLoginAndData(t *testing.T) {
-	if got := runWith(t, "", "--help").out; !strings.Contains(got, "\n  login ") || !strings.Contains(got, "\n  data ") {
-		t.Errorf("got %s", got)
+func TestHelpFlagListsLoginScaleAndDashboard(t *testing.T) {
+	got := runWith(t, "", "--help").out
+	for _, name := range []string{"login", "scale", "dashboard"} {
+		if !strings.Contains(got, "\n  "+name+" ") {
+			t.Errorf("the help lacks %s: %s", name, got)
+		}
+	}
+}
+
+func TestHelpOnTopicListsItsCommands(t *testing.T) {
+	url := newFake(t, nil).url
+	for title, want := range map[string][]string{
+		"replicas": {"Replicas", "\n  scale ", "\n  rebalance "},
+		"cluster":  {"Cluster: state", "\n  start_application ", "\n  stats_period "},
+	} {
+		onTerminal := startTerminal(t, "xterm", "-s", url, "help", title)
+		for _, text := range want {
+			if got := onTerminal.expect(text); strings.Contains(got, "No help") {
+				t.Errorf("help %s prints %s", title, got)
+			}
+		}
+		if got, want := runWith(t, "", "-s", url, "help", title).out, "*** No help on "+title+"\n"; got != want {
+			t.Errorf("a script reads %q, want %q", got, want)
+		}
 	}
 }
 

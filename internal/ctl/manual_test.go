@@ -61,7 +61,8 @@ func readTranscripts(t *testing.T) map[string]string {
 	}
 	for _, r := range routes {
 		for _, name := range r.commands {
-			if transcripts[name] == "" {
+			// The command dashboard runs until it is interrupted, so it has no transcript.
+			if transcripts[name] == "" && name != "dashboard" {
 				t.Errorf("%s lacks the daily command %s", path, name)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -50,7 +51,22 @@ func (c *control) reload(ctx context.Context, method string, group ...any) (chan
 	if len(result) != 1 || len(result[0]) != 3 {
 		return changes{}, fmt.Errorf("unexpected result of %s: %v", method, result)
 	}
-	return changes{added: result[0][0], changed: result[0][1], removed: result[0][2]}, nil
+	found := changes{added: result[0][0], changed: result[0][1], removed: result[0][2]}
+	c.advice.recordReload(found)
+	return found, nil
+}
+
+// adviseOnUnreadFiles follows update and reread. It names the command for the files that they do not read: the app file
+// of the current folder, or else the folder of a set, if the daemon has found no change in its own files.
+func adviseOnUnreadFiles(_ context.Context, c *control, in *invocation) {
+	app := readFolderApp()
+	foundNothing := c.advice != nil && !c.advice.foundChanges && c.exitStatus == exitSuccess
+	switch {
+	case app != "" && (len(in.names) == 0 || slices.Contains(in.names, app)):
+		c.advisef("%s does not read ./%s. To apply that file to %s, write: deploy", in.name, config.AppFile, app)
+	case foundNothing:
+		c.adviseOnScreen("No program has changed in the daemon's files. If you edited a set, write: apply FOLDER")
+	}
 }
 
 // reloadGroups rereads only the named groups, after reloadConfig has failed with configErr. It returns the

@@ -36,9 +36,15 @@ func (c *control) undeployHint(ctx context.Context, in *invocation) string {
 	return ""
 }
 
-// adviseUndeploy suggests the undeploy command to a user who has tried to remove an app as if it were a group.
-func adviseUndeploy(ctx context.Context, c *control, in *invocation) {
-	if c.exitStatus != exitInvalidArgs && !c.sawUnknownName { // Both errors come with their own hints.
-		c.suggest(in.command, c.undeployHint(ctx, in))
+// adviseOnRemoval follows the command remove, which changes no file. It says how to remove an app or a program
+// permanently.
+func adviseOnRemoval(ctx context.Context, c *control, in *invocation) {
+	if c.exitStatus == exitInvalidArgs || c.sawUnknownName || len(in.names) == 0 { // These errors have their own hints.
+		return
 	}
+	if hint := c.undeployHint(ctx, in); hint != "" {
+		c.suggest(in.command, hint)
+		return
+	}
+	c.adviseOnScreen("To remove a program permanently, delete its section. Then write update, or for a set: apply FOLDER")
 }

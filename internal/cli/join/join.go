@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -79,6 +80,9 @@ func reportResult(err error, errOut io.Writer) int {
 	text := err.Error()
 	if bad, ok := errors.AsType[*config.Error](err); ok {
 		text = bad.Reveal().Explained()
+	}
+	if errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0 {
+		text += ". Run the same command with sudo"
 	}
 	outcome := "Nothing was changed."
 	if _, ok := errors.AsType[unfinishedError](err); ok {

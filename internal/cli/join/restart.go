@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/http"
 	"os"
@@ -111,6 +112,9 @@ func (h *host) checkRestart() error {
 	}
 	if h.isDaemonDown(err) {
 		return fmt.Errorf("%w: %w. Start it first, or leave --restart out", errDaemonDown, err)
+	}
+	if errors.Is(err, fs.ErrPermission) { // reportResult advises sudo.
+		return fmt.Errorf("cannot reach the daemon: %w", err)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot reach the daemon: %w. Leave --restart out, and restart the daemon yourself", err)

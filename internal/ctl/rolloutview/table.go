@@ -111,9 +111,20 @@ func (v *View) Summary(columns, rows int) []string {
 func (r *row) describe() entry {
 	e := entry{name: console.Sanitize(r.Name), label: cmp.Or(labels[r.State], label{text: console.Sanitize(r.State)})}
 	if e.urgency == succeeded && len(r.actions) > 0 {
-		e.details = []string{strings.Join(r.actions, "; ")}
+		e.details = []string{r.describeActions()}
 	}
 	return e
+}
+
+// describeActions joins the node's actions. It says that nothing was done only if that is true of every step.
+func (r *row) describeActions() string {
+	var texts []string
+	for _, note := range r.actions {
+		if !note.IsEmptySummary() {
+			texts = append(texts, describeNote(note))
+		}
+	}
+	return cmp.Or(strings.Join(texts, "; "), describeNote(r.actions[0]))
 }
 
 func (r *row) describeWait(phase ops.RolloutPhase) entry {

@@ -40,8 +40,8 @@ type View struct {
 // row holds what the table shows about one node.
 type row struct {
 	Node
-	// actions lists what the node has started.
-	actions []string
+	// actions holds a note for each step of the node, which lists what the step has started.
+	actions []progress.Note
 	// wait is the node's latest "waiting for" note. earlierWait keeps an earlier failed health check visible while
 	// the node reports on another process. That check may still be failing: nodes do not report when a wait ends.
 	wait, earlierWait progress.Note
@@ -119,7 +119,7 @@ func (r *row) addNote(note progress.Note) bool {
 		r.endWaits()
 	case progress.KindActions:
 		r.endWaits()
-		r.actions = append(r.actions, describeNote(note))
+		r.actions = append(r.actions, note)
 	case progress.KindWait, progress.KindFailedCheck:
 		if r.wait.Kind == progress.KindFailedCheck && note.Process != r.wait.Process {
 			r.earlierWait = r.wait

@@ -140,3 +140,13 @@ n1: good
                 earlier: web fails
   n3  healthy   checked web`)
 }
+
+func TestTableOmitsEmptySummaryBesideActions(t *testing.T) {
+	const nothing = "no process was restarted or judged"
+	v := View{CanRedraw: true}
+	v.Update(newProgress(ops.PhaseUpdating, "healthy healthy",
+		"n1: "+nothing, "n1: judged mail:queue", "n2: "+nothing, "n2: "+nothing))
+	checkLines(t, v.Status(80, 20), `
+  n1  healthy  checked mail:queue
+  n2  healthy  no process was restarted or checked`)
+}

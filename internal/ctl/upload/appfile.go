@@ -76,7 +76,8 @@ func ReadAppLayer(path string) (layer config.AppLayer, info fs.FileInfo, err err
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return layer, nil, fmt.Errorf("there is no app file %s: run supervisorctl init, "+
-			"write one with a section [app:NAME], or name another with -f", path)
+			"write one with a section [app:NAME], or name another with -f. "+
+			"For a folder of configuration files without code, run supervisorctl apply", path)
 	}
 	if err != nil {
 		return layer, nil, err
