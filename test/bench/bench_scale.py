@@ -144,7 +144,7 @@ def sleepers() -> Iterator[tuple[int, int]]:
 def play(cluster: Cluster) -> None:
     cluster.measure("cold start", cluster.start_all)
     time.sleep(5)
-    cluster.measure("20 s at rest", lambda: time.sleep(20 - SETTLE_SECONDS))
+    cluster.measure("a minute at rest", lambda: time.sleep(60 - SETTLE_SECONDS))
     cluster.measure("restart of ten", lambda: cluster.api(2).restart_application("LESS_LOADED", "app0", True))
     cluster.measure("node lost", lambda: cluster.kill(1))
     cluster.measure("node returns", lambda: cluster.start(1))

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """a+g. Start-up: launch of the daemon to (1) the RPC answering, (2) every child exec'ed, (3) all RUNNING,
 with N autostart programs, startsecs 0 and 1 (--quick: only 0);
-then (g) SIGTERM to the daemon gone, and the orphans left."""
+then (g) SIGTERM to the daemon gone, and the orphans left.
+The first launch of each daemon is not counted, because it reads the executable from disk."""
 
 import json
 import os
@@ -30,6 +31,10 @@ def main():
                 res.add(t, "SIGTERM->gone, %d progs" % n, s * 1e3, "ms")
                 res.add(t, "orphans, %d progs" % n, o, "")
 
+    def warm_up(t, _):
+        Daemon(t, programs(0, 0), minfds=minfds_for(0)).launch().wait_rpc()
+
+    interleave(a, res, 1, warm_up)
     interleave(a, res, a.rounds or (1 if a.quick else 3), one)
     # the anchor: vfork+exec of the same children, nothing else
     for n in sizes:
