@@ -211,3 +211,67 @@ func TestWhatIfDrained(t *testing.T) {
 	l.delta("n2", Delta{Process: &info})
 	forecast(false, Move{Namespec: process.ParseNamespec("shop:disk"), To: "n2"})
 }
+
+// TestWhatIfDrainedRepeatsSteps checks that the prediction repeats a step if the drain leaves nothing of its application
+// running, whoever has started the processes.
+func TestWhatIfDrainedRepeatsSteps(t *testing.T) {
+	const text = `<application name="shop"><start_sequence>1</start_sequence><programs>
+		<program name="migrate"><start_sequence>1</start_sequence><wait_exit>true</wait_exit></program>
+		<program name="db"><start_sequence>2</start_sequence></program>
+		<program name="api"><start_sequence>2</start_sequence></program></programs></application>`
+	for _, tt := range []struct {
+		name, apiNode string
+		origin        Origin
+		others        []string
+		repeats       bool
+	}{
+		{name: "started by the cluster", apiNode: "n1", origin: OriginCluster, repeats: true},
+		{name: "started by a user", apiNode: "n1", origin: OriginUser, repeats: true},
+		{name: "one process stays", apiNode: "n2", origin: OriginUser},
+		{name: "two nodes are drained", apiNode: "n2", origin: OriginUser, others: []string{"n2"}, repeats: true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := newLab(t, text, nil, "shop:migrate", "shop:db", "shop:api")
+			l.join("n2", "shop:migrate", "shop:db", "shop:api")
+			l.join("n3", "shop:migrate", "shop:db", "shop:api")
+			l.process("n1", "shop:migrate", process.Starting, process.Running, process.Exited)
+			l.process("n1", "shop:db", process.Starting, process.Running)
+			l.process("n1", "shop:api", process.Starting, process.Running)
+			l.wantState(Operation)
+			l.process("n1", "shop:db", process.Stopping, process.Stopped)
+			l.process("n1", "shop:api", process.Stopping, process.Stopped)
+			for _, at := range [][2]string{{"n1", "shop:db"}, {tt.apiNode, "shop:api"}} {
+				l.process(at[0], at[1], process.Starting, process.Running)
+				info := *l.proc(at[1]).infos[l.c.byID[at[0]]]
+				info.Origin = tt.origin
+				l.info(at[0], info)
+			}
+			moves, err := l.c.whatIfDrained(WhatIfDrained{Node: "n1", On: true, Others: tt.others})
+			repeats := slices.ContainsFunc(moves, func(m Move) bool { return m.Namespec.Process == "migrate" })
+			if err != nil || len(moves) == 0 || repeats != tt.repeats {
+				t.Errorf("got the moves %+v and the error %v; want a repeated step: %v", moves, err, tt.repeats)
+			}
+		})
+	}
+}
+
+// TestWhatIfDrainedWithUnknownOrder checks that a follower does not rely on its own order of discovered nodes.
+func TestWhatIfDrainedWithUnknownOrder(t *testing.T) {
+	const text = `<application name="shop"><start_sequence>1</start_sequence><programs>
+		<program name="migrate"><start_sequence>1</start_sequence><wait_exit>true</wait_exit></program>
+		<program name="api"><start_sequence>2</start_sequence></program></programs></application>`
+	l := slave(t, text, nil, "shop:migrate", "shop:api")
+	l.process("n1", "shop:migrate", process.Starting, process.Running, process.Exited)
+	l.process("n2", "shop:api", process.Starting, process.Running)
+	master := l.c.byID["n2"].modes
+	master.Done = l.c.self.modes.Done
+	l.peerModes("n2", master)
+	for _, isDiscovered := range []bool{false, true} {
+		l.c.byID["n3"].isDiscovered = isDiscovered
+		moves, err := l.c.whatIfDrained(WhatIfDrained{Node: "n2", On: true, PrefersRepeats: true})
+		repeats := slices.ContainsFunc(moves, func(m Move) bool { return m.Namespec.Process == "migrate" })
+		if err != nil || len(moves) == 0 || repeats != isDiscovered {
+			t.Errorf("with a discovered node (%v), got the moves %+v and the error %v", isDiscovered, moves, err)
+		}
+	}
+}

@@ -200,6 +200,7 @@ func (c *Core) simulateStart(o Order) {
 		info := *p.infos[n]
 		info.State = s
 		info.Expected = true
+		info.Change = p.changeCount() + 1
 		info.Now = c.wallNow()
 		info.Stop = 0
 		c.handleProcessChange(n, &info)

@@ -1,12 +1,21 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/rules"
+)
 
 // WhatIfDrained predicts which processes move if a user drains a node (On is true) or ends the drain. The
 // result is a []Move. The request changes nothing.
 type WhatIfDrained struct {
 	Node string
 	On   bool
+	// Others lists the nodes that the same command drains. The prediction for replicas ignores them.
+	Others []string
+	// PrefersRepeats assumes that the Master prefers the nodes on which no step has succeeded, if its order of the nodes
+	// is unknown. Each node orders the discovered nodes in its own way, and no step is repeated where it has succeeded.
+	PrefersRepeats bool
 	// ListsStaying adds a Move for each replica that cannot leave the node. Its From and To are that node.
 	ListsStaying bool
 }
@@ -24,12 +33,20 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 	if master == nil || !t.state().isWorking() {
 		return nil, nil
 	}
+	if r.PrefersRepeats && t.self != master && slices.ContainsFunc(t.nodes, func(m *node) bool { return m.isDiscovered }) {
+		t.nodes = slices.Concat(slices.DeleteFunc(slices.Clone(t.nodes), t.hasRunStep), matching(t.nodes, t.hasRunStep))
+		t.running = nil
+	}
 	t.self = master
 	if !r.On {
 		return append(t.simulateUndrain(n), c.replicas.predictUndrainedReplicas(c.byID[r.Node])...), nil
 	}
-	n.availability = Draining
-	n.keepsUnmovable = true
+	for _, m := range t.nodes {
+		if m == n || slices.Contains(r.Others, m.id.Identifier) {
+			m.availability = Draining
+			m.keepsUnmovable = true
+		}
+	}
 	t.drainNodes()
 	moves := t.simulateOrders(nil)
 	for i, m := range moves {
@@ -39,6 +56,14 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 		}
 	}
 	return c.addDrainedReplicas(moves, r), nil
+}
+
+// hasRunStep reports whether a step without a step_scope has succeeded on a node.
+func (c *Core) hasRunStep(n *node) bool {
+	hasSucceeded := func(p *proc) bool {
+		return p.isStep() && p.rules.Scope == rules.AutoScope && p.infos[n].hasSucceeded()
+	}
+	return slices.ContainsFunc(c.apps, func(app *application) bool { return slices.ContainsFunc(app.procs, hasSucceeded) })
 }
 
 // simulateUndrain simulates the end of a drain. First the Master starts the missing applications, and then the

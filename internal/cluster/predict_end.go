@@ -158,14 +158,18 @@ func addArrival(moves []Move, ns process.Namespec, node string) []Move {
 	return moves
 }
 
-// simulateStop feeds the Core the process events of a successful stop.
+// simulateStop feeds the Core the process events of a successful stop that the cluster has ordered by itself. The
+// events must say so, whoever has started the process, because only such a stop makes an application repeat its steps.
 func (c *Core) simulateStop(o Order) {
 	p, n := c.find(o.Namespec), c.byID[o.To]
 	for _, s := range []process.State{process.Stopping, process.Stopped} {
 		info := *p.infos[n]
 		info.State = s
 		info.PID = 0
+		info.Origin = OriginCluster
+		info.Change = p.changeCount() + 1
 		info.Now = c.wallNow()
+		info.Stop = info.Now
 		c.handleProcessChange(n, &info)
 		c.runJobs()
 	}

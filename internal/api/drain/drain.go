@@ -115,12 +115,10 @@ func (d *drainer) drain(ctx context.Context, selection string, wait, isForced bo
 	}
 	changes := make([]ops.NodeChange, len(nodes))
 	begun := make([]begunDrain, len(nodes))
-	// All predictions come first, because a move that is under way would distort them.
-	repeats := make([][]string, len(nodes))
+	// The prediction comes first, because a move that is under way would distort it.
+	var repeats []string
 	if !d.isStepOfPeer(ctx, selection, wait) {
-		for i, t := range nodes {
-			repeats[i] = d.warnOfRepeatedSteps(ctx, t)
-		}
+		repeats = d.warnOfRepeatedSteps(ctx, nodes...)
 	}
 	for i, t := range nodes {
 		begun[i], err = d.beginDrain(ctx, t, isForced)
@@ -137,7 +135,8 @@ func (d *drainer) drain(ctx context.Context, selection string, wait, isForced bo
 		} else {
 			changes[i] = d.predictDrain(ctx, t, begun[i])
 		}
-		changes[i].Warnings = slices.Concat(changes[i].Warnings, begun[i].warnings, repeats[i])
+		changes[i].Warnings = slices.Concat(changes[i].Warnings, begun[i].warnings, repeats)
+		repeats = nil // These warnings are about the whole command, so only one node reports them.
 	}
 	if !d.isStepOfPeer(ctx, selection, wait) {
 		d.warnOfReboot(changes)

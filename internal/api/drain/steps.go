@@ -9,29 +9,49 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// warnOfRepeatedSteps returns a warning for each finished step without a step_scope that the drain of a node will run
-// again. The caller must not have begun the drain, because a node that is drained already causes no warning.
-func (d *drainer) warnOfRepeatedSteps(ctx context.Context, t topology.Target) (warnings []string) {
+// warnOfRepeatedSteps returns a warning for each finished step without a step_scope that the drain of some nodes will
+// run again. The caller must not have begun the drain, because a node that is drained already causes no warning.
+func (d *drainer) warnOfRepeatedSteps(ctx context.Context, nodes ...topology.Target) (warnings []string) {
 	view := d.deps.Cluster.View()
 	hasSuchStep := func(app *cluster.ApplicationView) bool {
 		return slices.ContainsFunc(app.Processes, isFinishedStepWithoutScope)
 	}
-	n := view.Instance(t.Identifier)
-	if n == nil || n.Availability != cluster.Serving || !slices.ContainsFunc(view.Applications, hasSuchStep) {
+	var serving []string
+	for _, t := range nodes {
+		if n := view.Instance(t.Identifier); n != nil && n.Availability == cluster.Serving {
+			serving = append(serving, t.Identifier)
+		}
+	}
+	if len(serving) == 0 || !slices.ContainsFunc(view.Applications, hasSuchStep) {
 		return nil
 	}
-	// A failed prediction must not prevent the drain.
-	value, _ := d.deps.Cluster.Ask(ctx, cluster.WhatIfDrained{Node: t.Identifier, On: true})
+	request := cluster.WhatIfDrained{Node: serving[0], On: true, Others: serving[1:]}
+	expected := d.predictRepeats(ctx, view, request)
+	request.PrefersRepeats = true
+	steps := slices.Concat(expected, d.predictRepeats(ctx, view, request))
+	slices.Sort(steps)
+	for _, step := range slices.Compact(steps) { // A step may run on several hosts.
+		verb := "may repeat"
+		if slices.Contains(expected, step) {
+			verb = "repeats"
+		}
+		warnings = append(warnings, "the drain "+verb+" the finished step "+step+
+			", and the programs that wait for it are down meanwhile. Set its step_scope in the rules: "+
+			"CLUSTER if one run serves all hosts, or HOST if each host needs it")
+	}
+	return warnings
+}
+
+// predictRepeats returns the names of the finished steps without a step_scope that run in a prediction.
+func (d *drainer) predictRepeats(ctx context.Context, view *cluster.View, r cluster.WhatIfDrained) (steps []string) {
+	value, _ := d.deps.Cluster.Ask(ctx, r) // A failed prediction must not prevent the drain.
 	moves, _ := value.([]cluster.Move)
 	for _, m := range moves {
 		if p := view.Process(m.Namespec); p != nil && m.To != "" && isFinishedStepWithoutScope(p) {
-			warnings = append(warnings, "the drain repeats the finished step "+m.Namespec.String()+
-				", and the programs that wait for it are down meanwhile. Set its step_scope in the rules: "+
-				"CLUSTER if one run serves all hosts, or HOST if each host needs it")
+			steps = append(steps, m.Namespec.String())
 		}
 	}
-	slices.Sort(warnings)
-	return slices.Compact(warnings) // A step may run on several hosts.
+	return steps
 }
 
 func isFinishedStepWithoutScope(p *cluster.ProcessView) bool {
