@@ -167,11 +167,16 @@ func (c *Core) reloadRules(set *rules.Set) {
 	c.cfg.Rules = set
 	c.log(Info, "the rules files were read again")
 	for _, app := range c.apps {
+		wasManaged := app.rules.Managed
 		app.rules = set.Application(app.name, c.cfg.Starting)
 		app.formulaError = ""
 		c.touchApplication(app)
 		for _, p := range app.unreplicated() {
 			c.setRules(p, set.Program(app.name, p.ns.Process))
+			// The cluster will not try the start again, so nothing else may ever clear its failure.
+			if wasManaged && !app.rules.Managed && p.displayState() == process.Fatal {
+				c.clearForcedState(p)
+			}
 		}
 	}
 }
@@ -269,6 +274,7 @@ func (c *Core) handleProcessChange(n *node, info *ProcessInfo) {
 		// The process needs no repair any more, regardless of which node started it.
 		c.clearLoss(p)
 		c.clearDone(p)
+		c.clearNeedlessFailures(p, n)
 	}
 	if c.notifyJobs(p, n) {
 		return // The job has already applied the starting failure strategy.

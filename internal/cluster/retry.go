@@ -131,6 +131,22 @@ func (c *Core) giveUpStart(t *ticket, rejected rejections) {
 	c.applyStartingFailure(t)
 }
 
+// clearNeedlessFailures is called when a process starts on n. A required step before it may be shown as FATAL because
+// its repetition has found no node. If the step has succeeded on n, the application goes on with that run, and no later
+// start would clear the failure. A step with the step_scope CLUSTER keeps it, because that step should have run again.
+func (c *Core) clearNeedlessFailures(later *proc, n *node) {
+	for _, f := range c.self.forced {
+		step := c.find(f.Namespec)
+		if step == nil || step.app != later.app || f.Reason != noResource {
+			continue
+		}
+		isAwaited := step.isStep() && step.holdsUpSequence() && later.startsAfter(step)
+		if isAwaited && step.rules.Scope != rules.ClusterScope && step.infos[n].hasSucceeded() {
+			c.clearForcedState(step)
+		}
+	}
+}
+
 // triedFilter rejects the nodes on which the start has already failed, giving the reason for each failure.
 func triedFilter(t *ticket) filter {
 	return func(n *node) string {

@@ -47,3 +47,23 @@ func TestRulesChange(t *testing.T) {
 	}
 	checkLoads(t, l.c)
 }
+
+// TestUnmanagedProcessLosesForcedFailure checks that a start for which the cluster has found no node counts as a failure
+// only while the rules have the application.
+func TestUnmanagedProcessLosesForcedFailure(t *testing.T) {
+	const text = `<application name="shop"><programs>
+		<program name="api"><identifiers>n2</identifiers></program></programs></application>`
+	l := operation(t, text, nil, "shop:api")
+	l.step(PeerLeft{Identifier: "n2", Reason: "lost"})
+	l.ask(StartProcesses{Strategy: rules.Config, Namespec: "shop:api"})
+	for _, tt := range []struct {
+		text string
+		want process.State
+	}{{text: text, want: process.Fatal}, {want: process.Stopped}} {
+		set, _ := rules.Parse("rules.xml", []byte("<root>"+tt.text+"</root>"))
+		l.step(LocalRules{Rules: set})
+		if got := l.proc("shop:api").displayState(); got != tt.want {
+			t.Errorf("with the rules %q, shop:api is %s, want %s", tt.text, got, tt.want)
+		}
+	}
+}
