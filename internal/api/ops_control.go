@@ -106,6 +106,7 @@ func (s *controlService) method(verb ops.Verb, doc string, more ...rpc.Param) rp
 				return nil, err
 			}
 			runner := NewRunner(s.call)
+			runner.FindWaitingStart = s.daemon.sup.FindWaitingStart
 			runner.ListsLastingStops = true
 			runner.WarnsOfUnsaved = true
 			if request.ID != "" {

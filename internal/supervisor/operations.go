@@ -377,6 +377,32 @@ func (s *Supervisor) awaitStart(ctx context.Context, m *proc, watch *child.Watch
 	}
 }
 
+// FindWaitingStart looks for a start that has gone on after its client got a *DependencyError. It returns the process
+// that still blocks the start, or "", and a function that waits for the start again. That function is nil if the
+// process has no dependencies, is not up, or waits for one that keeps restarting.
+func (s *Supervisor) FindWaitingStart(ns process.Namespec) (blockedBy string, wait func(context.Context) error) {
+	graph := s.currentGraph()
+	if graph == nil {
+		return "", nil
+	}
+	i := slices.IndexFunc(graph.procs, func(m *proc) bool { return m.namespec() == ns })
+	if i < 0 {
+		return "", nil
+	}
+	m := graph.procs[i]
+	info := m.Info()
+	if len(m.spec.Dependencies) == 0 || !info.State.IsRunning() || s.findFlappingDependency(m, map[*proc]int{}) != "" {
+		return "", nil
+	}
+	return info.Culprit, func(ctx context.Context) error {
+		watch := m.Watch()
+		if now := watch.Info(); now.State != process.Starting {
+			return startOutcome(now)
+		}
+		return s.startWaiter(m, watch)(ctx)
+	}
+}
+
 // flappingWait is how long a client waits for a start whose dependencies keep restarting. Such dependencies may
 // never all be up at the same time.
 const flappingWait = time.Minute

@@ -38,6 +38,10 @@ type operation struct {
 	withdrawals map[string]rpc.Fault
 	// withdrawn lists the processes for which withdrawStarts has sent a stop to the cluster.
 	withdrawn []string
+	// startsAll is set if the operation starts or restarts all processes of its node at once.
+	startsAll bool
+	// blocked lists the starts whose results have not been reported yet; see blockedstarts.go.
+	blocked []blockedStart
 
 	hasFailed bool
 	// observerErr is the first error of Runner.Observe.
@@ -51,6 +55,7 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	}
 	if slices.Contains(names, "all") && !o.request.IsRolling {
 		names = []string{"all"}
+		o.startsAll = verb == ops.Start || verb == ops.Restart
 	}
 	o.awaitLocations(ctx, verb, names)
 	o.confirmLocations(ctx, names)
@@ -73,6 +78,7 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	default:
 		err = o.restart(ctx, names)
 	}
+	o.reportBlockedStarts(ctx)
 	if verb == ops.Stop && err == nil {
 		o.warnOfUnreachedNodes(names)
 		if o.runner.ListsLastingStops && slices.Contains(names, "all") {
@@ -167,7 +173,9 @@ func (o *operation) actOnMany(ctx context.Context, a action, method string, args
 		return fmt.Errorf("unexpected result of %s: %w", method, err)
 	}
 	for _, r := range results {
-		o.report(a, r.Namespec(), r.Status, r.Description)
+		o.reportWhenUnblocked(a, r.Namespec(), r.Status, r.Description, func(status int, text string) {
+			o.report(a, r.Namespec(), status, text)
+		})
 	}
 	return nil
 }

@@ -174,10 +174,12 @@ func (o *operation) reportReplicas(a action, words []string, results []replicaRe
 		if isIdle && !slices.ContainsFunc(words, r.isNamedBy) {
 			continue
 		}
-		if a.followsStop && r.code == rpc.Success && r.PID != 0 {
-			o.report(stopAction, r.Label(), rpc.Success, "OK")
-		}
-		o.report(a, r.Label(), r.code, r.text)
+		o.reportWhenUnblocked(a, r.Namespec(), r.code, r.text, func(status int, text string) {
+			if a.followsStop && status == rpc.Success && r.PID != 0 {
+				o.report(stopAction, r.Label(), rpc.Success, "OK")
+			}
+			o.report(a, r.Label(), status, text)
+		})
 		if r.warning != "" {
 			o.emit(ops.Event{Kind: ops.EventWarning, Status: rpc.Success, Text: "warning: " + r.warning})
 		}

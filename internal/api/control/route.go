@@ -346,8 +346,10 @@ func (o *operation) reportMember(a action, r route, result routeResult) {
 	if r.node != o.node {
 		o.announceRoute(a, r)
 	}
-	o.report(a, r.name, result.Code, result.Text)
-	o.reportNote(r.name, result)
+	o.reportWhenUnblocked(a, r.name, result.Code, result.Text, func(status int, text string) {
+		o.report(a, r.name, status, text)
+		o.reportNote(r.name, result)
+	})
 }
 
 func (o *operation) reportNote(name string, result routeResult) {

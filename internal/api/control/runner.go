@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -20,6 +21,8 @@ type Runner struct {
 	Call CallFunc
 	// BeginRestart returns the context for the stops and starts of one restart, and a function that ends the restart.
 	BeginRestart func(context.Context) (_ context.Context, done func())
+	// FindWaitingStart is as in supervisor.Supervisor, for the processes of the server. See blockedstarts.go.
+	FindWaitingStart func(process.Namespec) (blockedBy string, wait func(context.Context) error)
 	// Observe receives the events, one at a time. If it returns an error, the operation skips the remaining names.
 	Observe func(ops.Event) error
 	// MayStart reports whether the restart of a group on one node starts a process again. It serves a front end whose

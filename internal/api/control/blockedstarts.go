@@ -1,0 +1,46 @@
+package control
+
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// The start of a process does not start a managed dependency. It fails at once if that dependency is down, although the
+// process keeps waiting. "start all" and "restart all" may start the dependency a moment later, so they wait for such a
+// process again when they have done everything else, and only then report its result.
+
+// blockedStart is a start that has failed because it waits for a managed process.
+type blockedStart struct {
+	wait func(context.Context) error
+	// report reports the final result, and failure is the text of the first one.
+	report  func(status int, text string)
+	failure string
+}
+
+// reportWhenUnblocked passes the result of an action on a process to report, unless it is that of a blocked start.
+func (o *operation) reportWhenUnblocked(a action, name string, status int, text string, report func(int, string)) {
+	find := o.runner.FindWaitingStart
+	mayBeBlocked := o.startsAll && a.startsProcess && status == rpc.AbnormalTermination && len(o.locations) > 0
+	if mayBeBlocked && o.node == "" && find != nil {
+		blockedBy, wait := find(process.ParseNamespec(name))
+		// The results of many processes arrive together, so the dependency may have started in the meantime.
+		if _, isManaged := o.locations.Find(blockedBy); wait != nil && (isManaged || blockedBy == "") {
+			o.blocked = append(o.blocked, blockedStart{wait: wait, report: report, failure: text})
+			return
+		}
+	}
+	report(status, text)
+}
+
+// reportBlockedStarts waits for the blocked starts, and reports them. A start that is still blocked fails at once.
+func (o *operation) reportBlockedStarts(ctx context.Context) {
+	for _, start := range o.blocked {
+		if start.wait(ctx) == nil {
+			start.report(rpc.Success, "OK")
+		} else {
+			start.report(rpc.AbnormalTermination, start.failure)
+		}
+	}
+}
