@@ -33,11 +33,11 @@ type announcer struct {
 	lastRecord int
 	// lastEarlierRecord is the ID of the last history record from before the start of the announcer.
 	lastEarlierRecord int
-	remote     remoteFailures
-	inherited  inheritance
-	waiting    backlog
-	contact    contact
-	quiet      quietPeriods
+	remote            remoteFailures
+	inherited         inheritance
+	waiting           backlog
+	contact           contact
+	quiet             quietPeriods
 	// failed has the notices whose delivery has failed.
 	failed map[stageID]bool
 }

@@ -20,7 +20,7 @@ soon eval '! sees 1 RUNNING shop:db' || untried "db keeps its lease"
 forget_events
 for verb in restart start; do
 	for name in 'shop:*' shop; do
-		ends_with 1 '^shop:db: ERROR \(later programs require it.*majority' at 1 $verb "$name"
+		ends_with 1 '^shop:db: ERROR \(no majority.*later programs require this one' at 1 $verb "$name"
 	done
 done
 happened '\w+ (migrate|api)' && wrong "a refused command has acted: $(events)"
