@@ -57,10 +57,7 @@ func (p Page) appSummary(app App) {
 	p.Text("", p.headline(app))
 	var services, jobs [][]string
 	for _, program := range app.Programs {
-		details := p.details(app, program)
-		if program.IsManaged {
-			details = withNodes(program, details)
-		}
+		details := withNodes(program, p.details(app, program))
 		if app.IsJob[program.Name] {
 			jobs = append(jobs, []string{program.Name, "job", program.Health, details})
 		} else {
@@ -99,7 +96,10 @@ func (p Page) appSummary(app App) {
 	}
 }
 
-// withNodes puts the nodes of a managed process before the details of its row.
+// maxNamedNodes is how many nodes the row of a program names. It counts the others.
+const maxNamedNodes = 3
+
+// withNodes puts the nodes of a program before the details of its row.
 func withNodes(program ops.AppProgram, details string) string {
 	var nodes []string
 	for _, r := range program.Replicas {
@@ -107,10 +107,20 @@ func withNodes(program ops.AppProgram, details string) string {
 			nodes = append(nodes, r.Node)
 		}
 	}
+	slices.Sort(nodes)
+	nodes = slices.Compact(nodes)
 	if len(nodes) == 0 {
 		return details
 	}
-	return strings.TrimSuffix("on "+strings.Join(nodes, " and ")+", "+details, ", ")
+	if more := len(nodes) - maxNamedNodes; more > 0 {
+		nodes = append(nodes[:maxNamedNodes], fmt.Sprintf("%d more", more))
+	}
+	last := len(nodes) - 1
+	list := nodes[last]
+	if last > 0 {
+		list = strings.Join(nodes[:last], ", ") + " and " + list
+	}
+	return strings.TrimSuffix("on "+list+", "+details, ", ")
 }
 
 func (p Page) headline(app App) string {

@@ -196,3 +196,21 @@ func TestLabelOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestRowNamesUpToThreeNodes(t *testing.T) {
+	for nodes, want := range map[string]string{
+		"n2 n2":          "on n2",
+		"n3 n1":          "on n1 and n3",
+		"n3 n1 n2 n1":    "on n1, n2 and n3",
+		"n5 n4 n3 n2 n1": "on n1, n2, n3 and 2 more",
+	} {
+		web := ops.AppProgram{Name: "web", Health: "healthy", Replicas: []ops.AppReplica{{Name: "without a node"}}}
+		for node := range strings.FieldsSeq(nodes) {
+			web.Replicas = append(web.Replicas, ops.AppReplica{Node: node})
+		}
+		shop := App{App: ops.App{Name: "shop", Programs: []ops.AppProgram{web}}}
+		if got := render(80, func(p Page) { p.Apps([]App{shop}) }); !strings.Contains(got, "healthy  "+want+"\n") {
+			t.Errorf("replicas on %s: got %q, want %q", nodes, got, want)
+		}
+	}
+}

@@ -16,7 +16,7 @@ lists() { sv 1 nodes | grep -qE "$1"; }
 bare
 await "an empty cluster suggests nothing" shows 'supervisorctl init' apps
 must 0 ship 1 v1
-await "apps lacks the summary" shows '^shop  v1.*deployed .*: ok.*web +2/2 +healthy +[0-9]+ MB.*report +job +scheduled' apps
+await "apps lacks the summary" shows '^shop  v1.*deployed .*: ok.*web +2/2 +healthy +on n1 and n2, [0-9]+ MB.*report +job +scheduled' apps
 await "status does not show the job as scheduled" shows 'shop:report +scheduled +next run' status shop
 await "why does not show the job as scheduled" shows 'next run is scheduled' why shop:report
 await "nodes lacks the figures of n2" shows 'n2 +RUNNING +0\.[^ ]+ +[0-9] +[0-9.]+ .B +[0-9.]+ .B' nodes
