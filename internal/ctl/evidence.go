@@ -7,6 +7,7 @@ import (
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -18,8 +19,16 @@ const silenceSeconds = 2
 // evidenceNodes returns the nodes that respond and admit the user, if a command reads the whole cluster. It names the
 // other nodes on standard error. It returns nil if the command reads the server, or the nodes of --nodes.
 func (c *control) evidenceNodes(ctx context.Context, in *invocation) ([]string, error) {
-	if isWhole, err := c.readsWholeCluster(ctx, in); !isWhole {
+	if in.text("nodes") != "" {
+		return nil, nil
+	}
+	isWhole, err := c.readsWholeCluster(ctx, in)
+	if err != nil {
 		return nil, err
+	}
+	if !isWhole {
+		c.adviseOnPipedScope(ctx)
+		return nil, nil
 	}
 	responses, err := c.askPromptly(ctx, "all", "supervisor.getState")
 	if isFault(err, rpc.UnknownMethod) { // The server cannot forward calls.
@@ -33,8 +42,6 @@ func (c *control) evidenceNodes(ctx context.Context, in *invocation) ([]string, 
 // only processes of the server that have neither rules nor replicas.
 func (c *control) readsWholeCluster(ctx context.Context, in *invocation) (bool, error) {
 	switch {
-	case in.text("nodes") != "":
-		return false, nil
 	case in.name == "crash", in.name == "crashes", c.serverNode != "", isTerminal(c.out):
 		return true, nil
 	case len(in.names) == 0:
@@ -53,6 +60,23 @@ func (c *control) readsWholeCluster(ctx context.Context, in *invocation) (bool, 
 	known := slices.Concat(plain, c.replicas.Names(), slices.Sorted(maps.Keys(c.locations)))
 	selected := operation.SelectNames(known, c.replicas.Expand(c.replicas.ExpandApps(in.names)))
 	return slices.ContainsFunc(selected, func(name string) bool { return !slices.Contains(plain, name) }), nil
+}
+
+// adviseOnPipedScope tells a user at a terminal that a pipe has made the command leave out the other nodes, if there
+// are any. A script neither gets the advice nor waits for it.
+func (c *control) adviseOnPipedScope(ctx context.Context) {
+	if !isTerminal(c.errOut) {
+		return
+	}
+	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
+	defer cancel()
+	if nodes, _ := c.callRecords(ctx, "supvisors.get_all_instances_info"); len(nodes) < 2 {
+		return
+	}
+	if server, err := c.callRecord(ctx, "supvisors.get_supvisors_state"); err == nil {
+		c.advisef("The output is not a terminal, so this command reads only the node %s. "+
+			"To read all nodes, add --nodes all.", server.text("nick_identifier"))
+	}
 }
 
 // askPromptly calls a method without arguments on some nodes, and waits only briefly for a silent node. The server
