@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"github.com/charmbracelet/x/term"
 )
 
 // deployShop copies the app's file and its binary into the folder app, and deploys that folder through a node.
@@ -17,18 +19,21 @@ func deployShop(ctx context.Context, bin, dir, app string, n *demoNode) error {
 	if err := copyAppFile(filepath.Join(dir, "shop"), app); err != nil {
 		return err
 	}
-	client := filepath.Join(bin, "supervisorctl")
-	for _, args := range [][]string{
-		{"cp", filepath.Join(bin, "shop"), app},
-		{client, "-c", n.configFile, "deploy", app},
-	} {
-		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-		cmd.Stdout = os.Stdout
-		cmd.Stderr = os.Stderr
-		fmt.Println("$", cmd)
-		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("deploy the shop: %s: %w", args[0], err)
-		}
+	if out, err := exec.CommandContext(ctx, "cp", filepath.Join(bin, "shop"), app).CombinedOutput(); err != nil {
+		return fmt.Errorf("copy the shop: %w: %s", err, out)
+	}
+	deploy := exec.CommandContext(ctx, filepath.Join(bin, "supervisorctl"), "-c", n.configFile, "deploy", app)
+	fmt.Println("$", deploy)
+	// The output for scripts has the shop's address without its port, so the demo shows it only after a failure.
+	var forScripts bytes.Buffer
+	deploy.Stdout = &forScripts
+	if term.IsTerminal(os.Stdout.Fd()) {
+		deploy.Stdout = os.Stdout
+	}
+	deploy.Stderr = os.Stderr
+	if err := deploy.Run(); err != nil {
+		fmt.Print(forScripts.String())
+		return fmt.Errorf("deploy the shop: %w", err)
 	}
 	return nil
 }

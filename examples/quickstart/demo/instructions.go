@@ -9,7 +9,7 @@ import (
 func printClients(bin string, n *demoNode) {
 	fmt.Printf(`
 With supervisorctl:
-  %[1]s/supervisorctl -c %[2]s sstatus
+  %[1]s/supervisorctl -c %[2]s apps
 With XML-RPC (docs/start/python.md):
   python3 -c 'import xmlrpc.client as x; print(x.ServerProxy("%[3]s").supvisors.get_application_info("shop"))'
 With REST (docs/start/curl.md):
@@ -46,7 +46,7 @@ Try in another terminal:
   ctl deploy %[7]s
   ctl rollback shop
   kill -9 %[3]d    # kill %[5]s, and watch its programs move
-  ctl sstatus    # the processes of all nodes; "status" shows only those of %[4]s
+  ctl apps    # what runs on which node
 Ctrl-C ends the demo.
 `, bin, survivor.url, victim.cmd.Process.Pid, survivor.name, victim.name, survivor.configFile, app,
 		survivor.shopURL)

@@ -32,3 +32,11 @@ func Open(t testing.TB) (master, slave *os.File) {
 	}
 	return master, slave
 }
+
+// setWidth changes the number of columns of a terminal.
+func setWidth(t testing.TB, terminal *os.File, columns uint16) {
+	t.Helper()
+	if err := unix.IoctlSetWinsize(int(terminal.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}); err != nil {
+		t.Fatal("pseudo terminal:", err)
+	}
+}

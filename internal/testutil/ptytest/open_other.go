@@ -12,3 +12,6 @@ func Open(t testing.TB) (master, slave *os.File) {
 	t.Skip("the tests can open a pseudo terminal only on Linux")
 	return nil, nil
 }
+
+// setWidth is never reached, because Open skips the test.
+func setWidth(testing.TB, *os.File, uint16) {}

@@ -11,7 +11,9 @@ import (
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/ptytest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
+	"github.com/supvisors/supvisors/test/system/story"
 )
 
 // emptyMachine is a script that hides the folders in which a daemon of this machine has its files, and then keeps
@@ -100,12 +102,10 @@ var (
 	tutorialStep = regexp.MustCompile("(?ms)(.*?)^```(sh|shell)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?")
 	// tutorialPlace matches the start of a sentence such as "On host2 and host3, install the package".
 	tutorialPlace = regexp.MustCompile(`(?m)^On (?:your )?(laptop|host\d(?: and host\d)*),`)
-	// terminalOnly matches the lines that deploy prints only on a terminal.
-	terminalOnly = regexp.MustCompile(`(?m)^(  host\d  healthy|Done in) .*\n`)
 )
 
 // playTutorial runs each block of commands in the folder shop of the machines that the prose has named last. A block
-// "shell" is repeated until its output matches. A block "text" is the output on the last of these machines.
+// "shell" is repeated until its output matches. A block "text" is what the terminal of the last machine shows.
 func playTutorial(t *testing.T, text string, machines map[string]machine) {
 	t.Helper()
 	var names []string
@@ -116,7 +116,7 @@ func playTutorial(t *testing.T, text string, machines map[string]machine) {
 	}
 	adapt := strings.NewReplacer("sudo ", "", "supervisorctl deploy", "supervisorctl deploy --soak 1")
 	for _, step := range tutorialStep.FindAllStringSubmatch(text, -1) {
-		prose, kind, commands, shown := step[1], step[2], step[3], terminalOnly.ReplaceAllString(step[4], "")
+		prose, kind, commands, shown := step[1], step[2], step[3], step[4]
 		if place := tutorialPlace.FindStringSubmatch(prose); place != nil {
 			names = strings.Split(place[1], " and ")
 		}
@@ -131,20 +131,37 @@ func playTutorial(t *testing.T, text string, machines map[string]machine) {
 				m.installPackage()
 			}
 			if kind == "shell" {
-				wait.UntilNoProblem(t, m.Timeout, commands, func() string { return m.compareOutput(script, shown) })
-			} else {
-				output = m.sh("%s", script)
+				m.awaitScreen(script, shown)
+				continue
+			}
+			var err error
+			if output, err = m.runOnTerminal(script); err != nil {
+				t.Fatalf("%sprinted\n%s[%v]", commands, output, err)
 			}
 		}
-		if kind == "sh" && !matchesShown(output, shown) {
+		if kind == "sh" && !story.OutputMatches(shown, output) {
 			t.Fatalf("%sprinted\n%swant\n%s", commands, output, shown)
 		}
 	}
 }
 
-// matchesShown reports whether output is what a page shows. An ellipsis stands for any text.
-func matchesShown(output, shown string) bool {
-	return regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(shown), "…", ".*") + "$").MatchString(output)
+// runOnTerminal runs a script, and returns what a terminal shows afterwards.
+func (m machine) runOnTerminal(script string) (string, error) {
+	m.T.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), m.Timeout)
+	defer cancel()
+	return ptytest.Run(m.T, m.Command(ctx, "-ec", script))
+}
+
+// awaitScreen repeats a script until it succeeds, and a terminal shows what a page shows.
+func (m machine) awaitScreen(script, shown string) {
+	m.T.Helper()
+	wait.UntilNoProblem(m.T, m.Timeout, script, func() string {
+		if screen, err := m.runOnTerminal(script); err != nil || !story.OutputMatches(shown, screen) {
+			return fmt.Sprintf("got\n%s[%v], want\n%s", screen, err, shown)
+		}
+		return ""
+	})
 }
 
 // firstAppSections returns the text of docs/start/first-app.md between two headings, whose titles are first and end.
@@ -221,7 +238,7 @@ func TestReadmePrograms(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip")
 	_, text := splitPage(t, "../README.md", "\n## Run your programs on three hosts\n")
-	found := regexp.MustCompile("```ini\n([^`]+)```\n\n((?:    sudo .+\n)+)").FindStringSubmatch(text)
+	found := regexp.MustCompile("```ini\n([^`]+)```\n\n((?:    sudo .+\n)+)((?:    # .+\n)+)").FindStringSubmatch(text)
 	if found == nil {
 		t.Fatal("the README lacks a program with commands after it")
 	}
@@ -240,7 +257,7 @@ func TestReadmePrograms(t *testing.T) {
 			output = machines[name].sh("%s", command)
 		}
 	}
-	machines["host3"].await("supervisorctl sstatus | grep -c 'worker.*RUNNING' | grep -x 2")
+	machines["host3"].awaitScreen("supervisorctl apps", strings.ReplaceAll(found[3], "    # ", ""))
 }
 
 // TestReadmeApp deploys the README's app file to the server of docs/start/first-app.md, and rolls it back.

@@ -18,7 +18,7 @@ func TestClusterTutorial(t *testing.T) {
 	s.NotRoot(t)
 	for _, title := range []string{
 		"Start three daemons", "Form the cluster", "Run two replicas", "Lose a node", "Bring the node back",
-		"Start programs in order",
+		"Start programs in order", "Add a step with rules",
 	} {
 		s.Play(t, title)
 	}

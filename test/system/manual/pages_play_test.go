@@ -16,6 +16,7 @@ import (
 
 func TestREST(t *testing.T) {
 	s := story.OpenPage(t, "../../../docs/reference/api/rest.md")
+	s.ForScripts()
 	s.Play(t, "Try it")
 	runFirstExample(t, s, s.Read("rest.md"), "supvisorsflask", `"fsm_statename": "OPERATION"`)
 	xmlRPC := strings.ReplaceAll(manual(t)["../../../docs/reference/api/xml-rpc.md"], ":9001", ":"+s.Port("9001"))
@@ -33,6 +34,7 @@ func TestDeviceAPI(t *testing.T) {
 		t.Skip("needs systemctl, for a dry run: sudo apt-get install systemd")
 	}
 	s := story.OpenPage(t, "../../../docs/reference/api/device.md")
+	s.ForScripts()
 	s.Play(t, "Try it")
 	runFirstExample(t, s, s.Read("device.md"), "Resin and balena", `"update_pending":false`)
 	runInOneShell(t, s, routeCommands(t, s, "device", 33))
@@ -54,6 +56,7 @@ agreement() { $C $A/agreement | grep -o 'agreement_id":"[^"]*' | head -n 1 | cut
 
 func TestAgentAPI(t *testing.T) {
 	s := story.OpenPage(t, "../../../docs/reference/api/agent.md")
+	s.ForScripts()
 	s.Play(t, "Try it")
 	runFirstExample(t, s, s.Read("agent.md"), "Horizon", `"horizon_version"`)
 	if out, err := s.Run("openssl genpkey -algorithm ed25519 | openssl pkey -pubout -out pub.pem"); err != nil {

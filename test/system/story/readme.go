@@ -76,14 +76,20 @@ func addBlock(sections *[]section, title, fence, text string) error {
 	return nil
 }
 
-// volatilePattern matches output that differs between runs: pids, uptimes, dates, and the free memory and disk
-// in the table of nodes.
-var volatilePattern = regexp.MustCompile(
-	`pid \d+(, uptime \d+:\d\d:\d\d)?|[A-Z][a-z]{2} \d\d \d\d:\d\d [AP]M|[\d.]+[KMGT] +[\d.]+[KMGT]\b *`)
+// volatilePattern matches output that differs between runs: pids, uptimes, dates, the duration of a roll-out, the age
+// of a deploy, the free memory and disk in the table of nodes, and the memory of a program.
+var volatilePattern = regexp.MustCompile(strings.Join([]string{
+	`pid \d+(, uptime \d+:\d\d:\d\d)?`,
+	`[A-Z][a-z]{2} \d\d \d\d:\d\d [AP]M`,
+	`(?m:^(Done in|Failed after) .*)`,
+	`deployed (just now|\d+ min ago)`,
+	`[\d.]+ ?[KMGT]B? +[\d.]+ ?[KMGT]B?\b *`,
+	`(?m:, [\d.]+ [KM]B$)`,
+}, "|"))
 
-// outputMatches reports whether the printed output matches the output shown in the README. A line "…" matches
-// any number of lines, and text that matches volatilePattern is ignored.
-func outputMatches(shown, printed string) bool {
+// OutputMatches reports whether the printed output matches the output shown in the README. At the end of a line, "…"
+// matches any number of lines, and elsewhere any part of a line. Text that matches volatilePattern is ignored.
+func OutputMatches(shown, printed string) bool {
 	clean := func(text string) string {
 		lines := strings.Split(strings.TrimSpace(volatilePattern.ReplaceAllString(text, "?")), "\n")
 		for i, line := range lines {
@@ -91,6 +97,6 @@ func outputMatches(shown, printed string) bool {
 		}
 		return strings.Join(lines, "\n") + "\n"
 	}
-	want := "^" + strings.ReplaceAll(regexp.QuoteMeta(clean(shown)), "…\n", "(?s:.*)") + "$"
+	want := "^" + strings.NewReplacer("…\n", "(?s:.*)", "…", ".*").Replace(regexp.QuoteMeta(clean(shown))) + "$"
 	return regexp.MustCompile(want).MatchString(clean(printed))
 }

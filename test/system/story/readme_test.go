@@ -70,8 +70,12 @@ func TestAlike(t *testing.T) {
 		{"a\n…\nd", "a\nb\nc\nd\n", true},
 		{"a\n…\nd", "a\nd\n", true},
 		{"a\n…\nd", "a\nb\n", false},
+		{"{a…d}", "{abcd}", true},
+		{"{a…d}", "{a\nd}", false},
+		{"x  2/2  on n1 and n2, 3 MB", "x  2/2  on n1 and n2, 12 MB", true},
+		{"x  2/2  on n1 and n2, 3 MB", "x  2/2  on n1 and n3, 3 MB", false},
 	} {
-		if got := outputMatches(c.shown, c.printed); got != c.want {
+		if got := OutputMatches(c.shown, c.printed); got != c.want {
 			t.Errorf("%q shown, %q printed: %v", c.shown, c.printed, got)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/ptytest"
 	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -39,6 +40,8 @@ type Story struct {
 	shellPrelude string
 	// credential is the user that runs the commands, or nil for the current user.
 	credential *syscall.Credential
+	// isForScripts is true if the page shows the output that a script reads, instead of a terminal's screen.
+	isForScripts bool
 }
 
 // assignments matches lines that only set shell variables, define a function or change the directory.
@@ -130,6 +133,9 @@ func prepare(t *testing.T, exampleDir string, texts map[string]string, readme st
 
 // UseHome makes the commands keep their logins in a folder that several stories may share.
 func (s *Story) UseHome(dir string) { s.shellPrelude += "export XDG_CONFIG_HOME='" + dir + "'\n" }
+
+// ForScripts plays the page without a terminal, because it shows the output that scripts read.
+func (s *Story) ForScripts() { s.isForScripts = true }
 
 // targetNotice matches the line that the client adds for a reader who also has a login. The pages do not show it.
 var targetNotice = regexp.MustCompile(`(?m)^acting on the daemon of \./.*\n`)
@@ -242,12 +248,12 @@ func (s *Story) runStep(t *testing.T, step step) {
 	}
 	var got string
 	try := func() bool {
-		out, err := s.Run(commands)
+		out, err := s.runAsReader(t, commands)
 		got = fmt.Sprintf("%s[%v]", out, err)
 		if step.wantOutput == "" {
 			return err == nil
 		}
-		return outputMatches(step.wantOutput, targetNotice.ReplaceAllString(out, ""))
+		return OutputMatches(step.wantOutput, targetNotice.ReplaceAllString(out, ""))
 	}
 	var timeout time.Duration // A step that changes something runs only once.
 	if step.isReadOnly {
@@ -290,7 +296,20 @@ func HasPython() bool {
 	return err == nil
 }
 
-// Run runs shell commands in the story's directory and returns their combined output.
+// commandTimeout bounds one run of commands. The first build can take minutes.
+const commandTimeout = 2 * defaultTimeout
+
+// runAsReader runs shell commands as the reader of the page does, and returns what the reader sees.
+func (s *Story) runAsReader(t *testing.T, commands string) (string, error) {
+	if s.isForScripts {
+		return s.Run(commands)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	defer cancel()
+	return ptytest.Run(t, s.shell(ctx, commands))
+}
+
+// Run runs shell commands in the story's directory, without a terminal, and returns their combined output.
 func (s *Story) Run(commands string) (string, error) {
 	// The output goes to a file. With a pipe, cmd.Run would block for as long as a daemon keeps it open.
 	out, err := os.CreateTemp(s.root, "out")
@@ -299,21 +318,27 @@ func (s *Story) Run(commands string) (string, error) {
 	}
 	defer os.Remove(out.Name())
 	defer out.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*defaultTimeout) // The first build can take minutes.
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", s.shellPrelude+commands)
-	cmd.Dir = s.root
+	cmd := s.shell(ctx, commands)
 	cmd.Stdout = out
 	cmd.Stderr = out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential}
-	cmd.Env = append(os.Environ(), s.tag, "PATH="+filepath.Join(s.root, "bin")+":/usr/bin:"+os.Getenv("PATH"))
-	cmd.Env = buildtest.WithoutLogins(cmd.Env)
 	failure := cmd.Run()
 	text, err := os.ReadFile(out.Name())
 	if err != nil {
 		return "", err
 	}
 	return string(text), failure
+}
+
+// shell returns a shell that runs commands in the story's directory.
+func (s *Story) shell(ctx context.Context, commands string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", s.shellPrelude+commands)
+	cmd.Dir = s.root
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential}
+	cmd.Env = append(os.Environ(), s.tag, "PATH="+filepath.Join(s.root, "bin")+":/usr/bin:"+os.Getenv("PATH"))
+	cmd.Env = buildtest.WithoutLogins(cmd.Env)
+	return cmd
 }
 
 // KillAll kills all processes of the story. It is for a page that leaves its daemons running.

@@ -18,7 +18,9 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/supvisors/supvisors/internal/testutil/ptytest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
+	"github.com/supvisors/supvisors/test/system/story"
 )
 
 const script = `
@@ -59,7 +61,7 @@ func checkClients(t *testing.T, d *demo, url string) {
 // checkPrintedClients runs the commands that the demo prints for each kind of client.
 func checkPrintedClients(t *testing.T, d *demo) {
 	for _, client := range []struct{ name, needs, want string }{
-		{name: "supervisorctl", needs: "sh", want: `(?s)(.*RUNNING){8}`},
+		{name: "supervisorctl", needs: "sh", want: `(?s)shop: ok(.*RUNNING){6}`},
 		{name: "XML-RPC", needs: "python3", want: `'statename': 'RUNNING'`},
 		{name: "REST", needs: "curl", want: `"statename": "RUNNING"`},
 		{name: "Prometheus", needs: "curl", want: `program="web"} 3\n`},
@@ -76,30 +78,51 @@ func checkPrintedClients(t *testing.T, d *demo) {
 	}
 }
 
-// checkReadmeClients runs the README's four commands for clients. Each must print the line that is shown below it.
+// checkPrintedAddresses checks that every address that the demo has printed responds without an error.
+func checkPrintedAddresses(t *testing.T, d *demo) {
+	// The base addresses of XML-RPC and of the device API need a path, which their clients add.
+	text := regexp.MustCompile(`RESIN_SUPERVISOR_ADDRESS=\S+`).ReplaceAllString(strings.Join(d.printed, "\n"), "$0/ping")
+	for _, match := range regexp.MustCompile(`http://(?:demo:demo@)?([^\s"]+)`).FindAllStringSubmatch(text, -1) {
+		if host, _, _ := strings.Cut(match[1], "/"); !strings.Contains(host, ":") {
+			t.Errorf("the demo prints %s without a port", match[0])
+			continue
+		}
+		wait.UntilNoProblem(t, time.Minute, match[0]+" responds", func() string {
+			if _, err := request(http.MethodGet, "http://demo:demo@"+match[1], http.StatusOK); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
+	}
+}
+
+// checkReadmeClients runs the README's command for each interface on a terminal. Each must print the lines that are
+// shown below it, in which "…" stands for any text.
 func checkReadmeClients(t *testing.T, d *demo) {
 	data, err := os.ReadFile("../../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var addresses []string
-	for i, url := range d.urls {
-		addresses = append(addresses, fmt.Sprint("127.0.0.1:", 61001+i), strings.TrimPrefix(url, "http://"))
-	}
 	demoPart, _, _ := strings.Cut(string(data), "\n## Run your programs")
-	readme := strings.NewReplacer(addresses...).Replace(demoPart)
-	examples := regexp.MustCompile(`(?m)^    ((\S+) .+)\n    # (.+)`).FindAllStringSubmatch(readme, -1)
-	if len(examples) != 4 {
-		t.Fatalf("the README has %d commands with their output, want 4", len(examples))
+	example := regexp.MustCompile(`(?m)^\$ ((\S+) .+)\n((?:[^$\x60].*\n|\n)+)`)
+	examples := example.FindAllStringSubmatch(d.ports.replace(demoPart), -1)
+	if len(examples) != 6 {
+		t.Fatalf("the README has %d commands with their output, want 6", len(examples))
 	}
 	for _, example := range examples {
-		command, program, shown := example[1], example[2], example[3]
+		command, program, shown := example[1], example[2], strings.TrimSpace(example[3])
 		t.Run("the README's "+filepath.Base(program), func(t *testing.T) {
 			if !strings.HasPrefix(program, "bin/") {
 				findOrSkip(t, program)
 			}
-			want := "(?m)^" + strings.Join(strings.Fields(regexp.QuoteMeta(shown)), " +") + " *$"
-			awaitOutput(t, want, "env", "no_proxy=*", "sh", "-c", `cd "$0" && `+command, d.root)
+			wait.UntilNoProblem(t, time.Minute, command, func() string {
+				cmd := exec.Command("env", "no_proxy=*", "sh", "-c", command)
+				cmd.Dir = d.root
+				if screen, err := ptytest.Run(t, cmd); err != nil || !story.OutputMatches(shown, screen) {
+					return fmt.Sprintf("got the error %v and the output\n%s\nwant\n%s", err, screen, shown)
+				}
+				return ""
+			})
 		})
 	}
 }

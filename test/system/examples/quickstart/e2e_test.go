@@ -24,9 +24,18 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+// portMap maps each port of the example to the free port that replaces it.
+type portMap map[string]string
+
+var examplePort = regexp.MustCompile(`\b(610[0128]\d|5000|48484|8510)\b`)
+
+func (m portMap) replace(text string) string {
+	return examplePort.ReplaceAllStringFunc(text, func(port string) string { return m[port] })
+}
+
 // copyExample copies the quickstart to a temporary directory, replaces its ports with free ones, and builds its
-// programs. It returns the directory, the URLs of the nodes, and the address of the database.
-func copyExample(t *testing.T) (root string, urls []string, database string) {
+// programs. It returns the directory and the ports.
+func copyExample(t *testing.T) (root string, ports portMap) {
 	t.Helper()
 	root = t.TempDir()
 	dir := filepath.Join(root, "examples", "quickstart")
@@ -35,32 +44,29 @@ func copyExample(t *testing.T) (root string, urls []string, database string) {
 			t.Fatal(err)
 		}
 	}
-	used := []string{"61001", "61002", "61003", "61010", "61081", "61082", "61083", "5000", "48484", "8510"}
+	used := []string{
+		"61001", "61002", "61003", "61010", "61021", "61023", "61081", "61082", "61083", "5000", "48484", "8510",
+	}
 	free := porttest.Free(t, len(used))
-	ports := map[string]string{"61011": porttest.Range(t, 4)} // The spare takes the fourth port.
+	ports = portMap{"61011": porttest.Range(t, 4)} // The spare takes the fourth port.
 	for i, p := range used {
 		ports[p] = free[i]
 	}
 	for _, name := range []string{
 		"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf",
-		"etc/apis.conf", "etc/my_movies.conf", "etc/rules.xml",
+		"etc/apis.conf", "device.conf", "etc/my_movies.conf", "etc/rules.xml",
 	} {
 		data, err := os.ReadFile("../../../../examples/quickstart/" + name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := regexp.MustCompile(`610[018]\d|5000|48484|8510`).ReplaceAllStringFunc(string(data),
-			func(p string) string { return ports[p] })
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(ports.replace(string(data))), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	buildtest.Programs(t, filepath.Join(root, "bin"), "supvisors", "supervisorctl", "examples/shop",
 		"examples/quickstart/demo")
-	for _, p := range []string{"61001", "61002", "61003"} {
-		urls = append(urls, "http://127.0.0.1:"+ports[p])
-	}
-	return root, urls, "127.0.0.1:" + ports["61010"]
+	return root, ports
 }
 
 // demo is the running demo command.
@@ -72,12 +78,17 @@ type demo struct {
 	urls     []string
 	database string
 	root     string
+	ports    portMap
+	printed  []string // printed has the lines that readUntil has read.
 }
 
 func startDemo(t *testing.T) *demo {
 	t.Helper()
-	root, urls, database := copyExample(t)
-	d := &demo{tag: tagtest.New(t), urls: urls, database: database, root: root}
+	root, ports := copyExample(t)
+	d := &demo{tag: tagtest.New(t), database: ports.replace("127.0.0.1:61010"), root: root, ports: ports}
+	for _, port := range []string{"61001", "61002", "61003"} {
+		d.urls = append(d.urls, "http://127.0.0.1:"+ports[port])
+	}
 	d.cmd = exec.Command(filepath.Join(root, "bin", "demo"), "-bin", filepath.Join(root, "bin"), "-dir",
 		filepath.Join(root, "examples", "quickstart"))
 	d.cmd.Env = append(os.Environ(), d.tag)
@@ -112,6 +123,7 @@ func (d *demo) readUntil(t *testing.T, pattern string) []string {
 	defer timeout.Stop()
 	for d.out.Scan() {
 		t.Log(d.out.Text())
+		d.printed = append(d.printed, d.out.Text())
 		if strings.Contains(d.out.Text(), "warning:") {
 			t.Errorf("the demo prints %q", d.out.Text())
 		}
@@ -204,6 +216,8 @@ func TestDemo(t *testing.T) {
 	checkReadmeClients(t, d)
 	shop := d.readUntil(t, `The shop is at (\S+)`)[1]
 	victim, pid := checkReadme(t, d)
+	d.readUntil(t, `Ctrl-C ends`)
+	checkPrintedAddresses(t, d)
 	survivor := d.urls[2]
 	wait.Until(t, time.Minute, "the shop runs", func() bool { return allRunning(t, survivor, "") })
 

@@ -30,6 +30,7 @@ func TestMyMovies(t *testing.T) {
 	variables := d.readUntil(t, `export RESIN_.*`)[0]
 	_, victimPID := checkReadme(t, d)
 	checkFlaskExamples(t, gateway)
+	t.Run("fleet", func(t *testing.T) { checkFleet(t, variables) })
 
 	c := &methodCaller{t: t, url: d.urls[1]}
 	if err := call(t, c.url, "system.listMethods", &c.uncalled); err != nil {
@@ -76,15 +77,23 @@ func checkFlaskExamples(t *testing.T, gateway string) {
 	expect(http.MethodPost, startAndWait, http.StatusOK, "true")
 }
 
+// checkFleet checks that a request of the device API for an application reaches all three nodes.
+func checkFleet(t *testing.T, variables string) {
+	findOrSkip(t, "curl")
+	awaitOutput(t, `("status":200,.*){3}`, "sh", "-c", variables+`; curl -sS --noproxy '*' `+
+		`-H Content-Type:application/json -d '{"appId": '$RESIN_APP_ID', "method": "GET"}' `+
+		`"$RESIN_SUPERVISOR_ADDRESS/supervisor/v1/device?apikey=$RESIN_SUPERVISOR_API_KEY"`)
+}
+
 // checkDryRuns checks that balena's examples work with the printed variables, and that actions on the host are dry runs.
 func checkDryRuns(t *testing.T, d *demo, variables string) {
 	// Without these options, the requests could act on the machine of this test.
 	dir := filepath.Join(d.root, "examples", "quickstart", "run")
-	text, err := os.ReadFile(filepath.Join(dir, "apis.conf"))
+	text, err := os.ReadFile(filepath.Join(dir, "..", "device.conf"))
 	commands := regexp.MustCompile(`(?m)^\w+_command\b.*`).FindAllString(string(text), -1)
 	isReal := func(line string) bool { return !strings.Contains(line, "_command=echo ") }
 	if err != nil || !strings.Contains(string(text), "\ndry_run=true\n") || slices.ContainsFunc(commands, isReal) {
-		t.Fatalf("apis.conf must have dry_run, and no command but echo (error: %v)", err)
+		t.Fatalf("device.conf must have dry_run, and no command but echo (error: %v)", err)
 	}
 	findOrSkip(t, "curl")
 	for _, tt := range []struct{ method, path, body, want string }{

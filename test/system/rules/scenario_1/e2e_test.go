@@ -73,6 +73,7 @@ func awaitEvents(t *testing.T, s *story.Story, journal, killed string, want ...s
 // two nodes, and finally everything runs on a single development node.
 func TestReadme(t *testing.T) {
 	s := story.Open(t, "test/system/rules/scenario_1")
+	s.ForScripts()
 	s.Play(t, "Start the three nodes")
 	if j := s.Read("run/nfs/journal"); j != "" {
 		t.Errorf("without the disk, %q has happened", j)
@@ -121,6 +122,7 @@ func TestReadme(t *testing.T) {
 // TestRulesByNode checks that rules with explicit node names place the programs like the default rules do.
 func TestRulesByNode(t *testing.T) {
 	s := story.Open(t, "test/system/rules/scenario_1")
+	s.ForScripts()
 	if err := os.Rename(s.Path("etc/rules_by_node.xml"), s.Path("etc/rules.xml")); err != nil {
 		t.Fatal(err)
 	}
@@ -138,6 +140,7 @@ func TestRulesByNode(t *testing.T) {
 // TestRebootOfEachHost checks that a host's programs return after its reboot, but only once its disk is mounted again.
 func TestRebootOfEachHost(t *testing.T) {
 	s := story.Open(t, "test/system/rules/scenario_1")
+	s.ForScripts()
 	defer s.KillAll()
 	s.Play(t, "Start the three nodes")
 	s.Play(t, "Mount the disk")

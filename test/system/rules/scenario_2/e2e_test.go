@@ -71,6 +71,7 @@ func checkHistoryOrder(t *testing.T, s *story.Story, port string) {
 // loss of servers and consoles.
 func TestReadme(t *testing.T) {
 	s := story.Open(t, "test/system/rules/scenario_2")
+	s.ForScripts()
 	length := func() int { return len(s.Read("run/journal")) }
 
 	s.Play(t, "Start servers and consoles")

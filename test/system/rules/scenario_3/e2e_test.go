@@ -41,6 +41,7 @@ func checkStartOrder(t *testing.T, s *story.Story) {
 // and a console.
 func TestReadme(t *testing.T) {
 	s := story.Open(t, "test/system/rules/scenario_3")
+	s.ForScripts()
 	s.Play(t, "Start servers and consoles")
 	s.AwaitOperation(t, "61301")
 	s.CheckDoctorAcceptsFiles(t, "61301")
