@@ -27,7 +27,7 @@ func TestDailyCommands(t *testing.T) {
 	// The remaining commands need an app with data, and an earlier version of it.
 	hosts[2].do(t, `sed -i 's|^shell=true|shared=data/\nsticky=true|' ../shop/supvisors.conf
 supervisorctl deploy ../shop --soak 0 && echo >>../shop/Procfile`)
-	for _, command := range []string{"deploy", "rollback", "data", "login"} {
+	for _, command := range []string{"deploy", "rollback", "data", "login", "scale"} {
 		s.Play(t, command)
 	}
 }
