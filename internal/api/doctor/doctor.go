@@ -71,6 +71,8 @@ type Problem struct {
 	HasFailures bool `json:"-" xmlrpc:"-"`
 	// Failures counts those failures.
 	Failures int `json:"-" xmlrpc:"-"`
+	// Count is the count of replicas at the time of the check, if the problem is an incident of a program with replicas.
+	Count ReplicaCount `json:"-" xmlrpc:"-"`
 	// Cause sums up the evidence of a crash in one line. Like the evidence, it may quote the output of a program.
 	Cause string `json:"-" xmlrpc:"-"`
 	// QuotedLines is the number of leading lines of Evidence that come from the output of a failed roll-out.

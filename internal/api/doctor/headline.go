@@ -52,7 +52,7 @@ func (in *incident) summarize(p Problem) string {
 }
 
 func (in *incident) summarizeReplicas(p Problem) string {
-	program, serving := in.program, in.servingCount()
+	program, serving := in.program, CountReplicas(in.program).Serving
 	var condition string
 	switch {
 	case p.Check == Leak:

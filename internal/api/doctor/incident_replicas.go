@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -92,7 +91,8 @@ func (in *incident) describeReplicas(p *Problem) {
 		}
 	}
 	p.Name = in.name.String()
-	p.Impact = fmt.Sprintf("%d of %d replicas serve", in.servingCount(), program.Desired)
+	p.Count = CountReplicas(program)
+	p.Impact = p.Count.String()
 	p.Since = program.DegradedSince
 	for _, r := range program.Replicas {
 		name := r.Name.String()
@@ -121,20 +121,4 @@ func (in *incident) adviseMove(p *Problem) {
 	}
 	p.Hint += "; if its host may be at fault, set restart_limit=3/600 so that it moves to another node, " +
 		"and retry_fatal=60 so that it is retried if it fails on all nodes"
-}
-
-// servingCount returns how many of the desired replicas serve well, or have a surplus copy that stands in for them.
-func (in *incident) servingCount() int {
-	count := in.program.Running - in.program.Unhealthy
-	for _, r := range in.program.RegularReplicas() {
-		if r.Progress == cluster.ReplicaReady && !r.IsUnhealthy() && r.Gate().FailsVisitors() {
-			count--
-		}
-	}
-	for _, r := range in.program.Surplus {
-		if r.IsStandIn && count < in.program.Desired {
-			count++
-		}
-	}
-	return count
 }

@@ -47,15 +47,17 @@ func judgeApps(shown, scheduler *cluster.View, found doctor.List) HealthByApp {
 	return health
 }
 
-// publishHealth updates d.health, and sends it to the clients if it has changed. The caller holds d.mu.
+// publishHealth updates d.health and d.counts, and sends them to the clients if either has changed. The caller holds
+// d.mu.
 func (d *Dashboard) publishHealth() {
 	if d.cfg.Replicas == nil {
 		return
 	}
-	health := judgeApps(d.view, d.cfg.Replicas(), d.found)
-	if !maps.Equal(health, d.health) {
-		d.health = health
-		d.stream.publish("change", Change{Now: now(), Health: health})
+	scheduler := d.cfg.Replicas()
+	health, counts := judgeApps(d.view, scheduler, d.found), countPrograms(scheduler)
+	if !maps.Equal(health, d.health) || !maps.Equal(counts, d.counts) {
+		d.health, d.counts = health, counts
+		d.stream.publish("change", Change{Now: now(), Health: health, Counts: counts})
 	}
 }
 

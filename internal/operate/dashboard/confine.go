@@ -133,6 +133,7 @@ func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
 		s.Nodes, s.Applications = filter(o, s.Nodes, o.filterNode), filter(o, s.Applications, o.filterApplication)
 		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
 		s.Health = o.filterHealth(s.Health)
+		s.Counts = o.filterCounts(s.Counts)
 		s.Cluster.Loss = nil
 	}
 	if s != nil {
@@ -210,6 +211,7 @@ func (o scope) filterMessage(m message) (message, bool) {
 			c.Nodes, c.Applications = filter(o, c.Nodes, o.filterNode), filter(o, c.Applications, o.filterApplication)
 			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MayAccessSome(*name) })
 			c.Health = o.filterHealth(c.Health)
+			c.Counts = o.filterCounts(c.Counts)
 			if c.Cluster != nil && !o.isUnrestricted() {
 				c.Cluster.Loss = nil
 			}

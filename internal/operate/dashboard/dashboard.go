@@ -83,8 +83,8 @@ type Dashboard struct {
 	queue         changeQueue   // used only for a standalone supervisor
 	searches      chan struct{} // semaphore that limits concurrent log searches
 
-	// mu guards past, view, published, noMajority, found, problems, health and pendingSequences. The fields stream,
-	// jobs and stats have their own locks.
+	// mu guards past, view, published, noMajority, found, problems, health, counts and pendingSequences. The fields
+	// stream, jobs and stats have their own locks.
 	mu        sync.Mutex
 	past      *history
 	view      *cluster.View // the latest View that was applied
@@ -98,6 +98,7 @@ type Dashboard struct {
 	found            doctor.List // the source of problems
 	problems         ProblemList
 	health           HealthByApp
+	counts           CountByProgram
 	pendingSequences []*Sequence // long sequences that the next flush publishes
 
 	// showTimeout limits how long a job waits for its effect to appear in the View, which can lag behind the
@@ -126,6 +127,7 @@ func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 		ready:       make(chan struct{}),
 		problems:    newProblemList(doctor.List{}),
 		health:      HealthByApp{},
+		counts:      CountByProgram{},
 		showTimeout: 2 * time.Second,
 		searches:    make(chan struct{}, maxSearches),
 	}
@@ -348,6 +350,7 @@ func (d *Dashboard) snapshot() *Snapshot {
 		Moments:      d.past.latest(snapshotMoments),
 		Problems:     d.problems,
 		Health:       d.health,
+		Counts:       d.counts,
 	}
 	for i, n := range d.view.Instances {
 		all.Nodes[i] = s.node(n)

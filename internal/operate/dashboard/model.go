@@ -11,26 +11,28 @@ import (
 
 // Snapshot is the complete cluster state that the pages display.
 type Snapshot struct {
-	Now          float64       `json:"now"`
-	Cluster      Cluster       `json:"cluster"`
-	Nodes        []Node        `json:"nodes"`        // in supvisors_list order, then in order of discovery
-	Applications []Application `json:"applications"` // sorted by name
-	Jobs         []Job         `json:"jobs"`         // oldest first
-	Moments      []Moment      `json:"moments"`      // the latest timeline events, oldest first
-	Problems     ProblemList   `json:"problems"`
-	Health       HealthByApp   `json:"health"`
+	Now          float64        `json:"now"`
+	Cluster      Cluster        `json:"cluster"`
+	Nodes        []Node         `json:"nodes"`        // in supvisors_list order, then in order of discovery
+	Applications []Application  `json:"applications"` // sorted by name
+	Jobs         []Job          `json:"jobs"`         // oldest first
+	Moments      []Moment       `json:"moments"`      // the latest timeline events, oldest first
+	Problems     ProblemList    `json:"problems"`
+	Health       HealthByApp    `json:"health"`
+	Counts       CountByProgram `json:"counts"`
 }
 
 // Change holds the objects that changed since the previous snapshot or Change. Each object fully replaces its
 // old version.
 type Change struct {
-	Now          float64       `json:"now"`
-	Cluster      *Cluster      `json:"cluster,omitempty"`
-	Nodes        []Node        `json:"nodes,omitempty"`
-	Applications []Application `json:"applications,omitempty"`
-	Gone         []string      `json:"gone,omitempty"` // names of applications that are not configured any more
-	Problems     *ProblemList  `json:"problems,omitempty"`
-	Health       HealthByApp   `json:"health,omitzero"`
+	Now          float64        `json:"now"`
+	Cluster      *Cluster       `json:"cluster,omitempty"`
+	Nodes        []Node         `json:"nodes,omitempty"`
+	Applications []Application  `json:"applications,omitempty"`
+	Gone         []string       `json:"gone,omitempty"` // names of applications that are not configured any more
+	Problems     *ProblemList   `json:"problems,omitempty"`
+	Health       HealthByApp    `json:"health,omitzero"`
+	Counts       CountByProgram `json:"counts,omitzero"`
 }
 
 // Cluster holds the cluster-wide state and settings.

@@ -45,6 +45,8 @@ type ProblemRow struct {
 	Command   string      `json:"command"`
 	// IsBehindStep is true if a start of the affected processes alone would pass a step.
 	IsBehindStep bool `json:"behind_step"`
+	// IsImpactCount is true if Impact is a count of replicas. The pages replace it by that in [CountByProgram].
+	IsImpactCount bool `json:"impact_is_count"`
 
 	// Origin and RequiresLogin are the fields of [doctor.Origin].
 	Origin        string `json:"origin"`
@@ -89,6 +91,7 @@ func newProblemRow(p doctor.Problem) ProblemRow {
 		Command:   p.Command,
 
 		IsBehindStep:  p.IsBehindStep,
+		IsImpactCount: p.IsImpactCount(),
 		Origin:        p.Origin.Node,
 		RequiresLogin: p.Origin.RequiresLogin,
 	}

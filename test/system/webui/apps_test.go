@@ -115,7 +115,7 @@ func TestApps(t *testing.T) {
 	tb.until("the cluster operates", `T.text('.pill') === 'OPERATION'`)
 	h.admin(t, "s3cret", "secret", "set", "store", "DB_PASSWORD")
 	deploy(t, "exec cat")
-	tb.until("all runs", `T.find('.tally .good', '3 of 3') && T.find('.tally .good', 'scheduled') && T.find('.fine')`)
+	tb.until("all runs", `T.running('store:web') === 3 && T.find('.chip.good', 'SCHEDULED') && T.find('.fine')`)
 	tb.do(chromedp.Navigate("about:blank"))
 
 	t.Run("bad deploy", func(t *testing.T) {

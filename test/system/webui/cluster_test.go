@@ -97,7 +97,8 @@ func TestClusterOverview(t *testing.T) {
 	tb.usable("failover")
 	tb.pictures("first-screen")
 	if *screens != "" {
-		tb.until("all is counted", `T.find('.tally .good', '3 of 3') && T.find('.tally .good', '2 of 2')`)
+		tb.until("all is counted", `T.running('shop:web') === 3 && T.running('shop:worker') === 2 && !T.find('.tally') &&
+			T.find('.subject', 'version 2')`)
 		tb.wholePictures("failover")
 	}
 	tb.click("#nav a", "History")

@@ -89,7 +89,7 @@ func TestAppWithData(t *testing.T) {
 	tb.click("#nav a", "Overview")
 	tb.until("the overview agrees", `T.find('.subject .bad', 'down') && T.find('.tally .bad', '0 of 1') &&
 		T.find('.pill .bad', '1 app down') && T.find('.hatch li', 'store:web_0 runs nowhere') &&
-		T.find('.map tbody th', 'store').innerText.trim().split(/\s+/).join() === 'store,down'`)
+		T.find('.map tbody th', 'store').innerText.trim().split(/\s+/).join().startsWith('store,down,version,2,')`)
 	out, err := h.adminCommand(t, "apps").Output()
 	if err == nil || !strings.HasPrefix(string(out), "store: degraded") {
 		t.Errorf("apps in a pipe: got %q and %v, want degraded and a failure", out, err)

@@ -85,7 +85,7 @@ func TestOverviewOfFailures(t *testing.T) {
 	w.must(os.Remove(h.Path("crash")))
 	tb.agree()
 	h.Write("ready", "")
-	tb.until("all replicas run", `T.find('.fine') && T.find('.tally .good', '3 of 3')`)
+	tb.until("all replicas run", `T.find('.fine') && T.running('store:web') === 3 && !T.find('.tally', 'web')`)
 
 	w.must(os.Remove(h.Path("ready")))
 	scale := h.adminCommand(t, "scale", "store:web=4")

@@ -6,6 +6,10 @@ window.T = {
   row: (name) => [...document.querySelectorAll('tr[data-row]')].find((r) => r.querySelector('th a')?.innerText === name),
   rows: () => [...document.querySelectorAll('tr[data-row]')].map((r) => r.querySelector('th a').innerText),
   state: (name) => T.row(name)?.querySelector('.c-state')?.innerText.trim() || '',
+  // running returns how many processes of a program, given as group:name, the chips of the map show as RUNNING.
+  running: (program) => [...document.querySelectorAll('.chips .chip.good')]
+    .filter((e) => e.title.startsWith(program) && e.innerText.includes('RUNNING'))
+    .reduce((sum, e) => sum + Number(e.querySelector('b')?.innerText.slice(1) || 1), 0),
   live: () => T.text('.lamp') === 'live',
   // inPane reports whether a line of a log can be read without scrolling.
   inPane: (line) => {

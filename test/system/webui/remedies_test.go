@@ -35,7 +35,7 @@ func TestRemedyFitsLastChange(t *testing.T) {
 	tb.pictures("scale")
 	tb.click(".wrong [data-do=scale-back]", "")
 	tb.agree()
-	tb.until("the scale is undone", `T.find('.fine') && T.find('.tally .good', '3 of 3')`)
+	tb.until("the scale is undone", `T.find('.fine') && T.running('store:web') === 3 && !T.find('.tally')`)
 
 	h.admin(t, "mistyped", "secret", "set", "store", "PASSWORD")
 	_ = h.adminCommand(t, "restart", "store:web_0").Run() // The new run fails.

@@ -98,6 +98,24 @@ export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!s
 // undefined if the user may access only a part of the application.
 export const healthOf = (/** @type {string} */ name) => state.health.get(name);
 
+// describeImpact returns the impact of a problem. A count of replicas is the current one, as everywhere on a page.
+/** @param {Doc.ProblemRow} w */
+export function describeImpact(w) {
+  const count = w.impact_is_count && state.counts.get(w.name);
+  return count ? `${count.serving} of ${count.desired} replicas serve` : w.impact;
+}
+
+// isStartingNormally reports whether an application lacks only processes that are starting or wait for their turn,
+// and nothing has failed.
+/** @param {Doc.Application} a */
+export function isStartingNormally(a) {
+  const awaited = a.processes.filter((p) => p.awaited);
+  const isOnItsWay = (/** @type {Doc.Process} */ p) => !p.crashed && !p.at.some((c) => c.state === 'BACKOFF')
+    && (p.state === 'STARTING' || (p.pending && p.state !== 'FATAL'));
+  return awaited.length > 0 && awaited.every(isOnItsWay) && !a.processes.some(isUnhealthy)
+    && !problemsOfApp(a.name).some((w) => w.failure);
+}
+
 // describeOperationalStatus returns the failure that the rules define for an application, or "" if it has none.
 export const describeOperationalStatus = (/** @type {Doc.Application} */ a) =>
   (a.verdict ? `${a.major ? 'Major' : 'Minor'} failure: ${a.verdict}` : '');

@@ -2,7 +2,7 @@
 import { html, Button, Icon, State, Since, NodeLink, formatTime, processPath } from './ui.js';
 import { findApp, findNode, findProcess, state } from './store.js';
 import { pagePath } from './router.js';
-import { copyAt, copyDisplayState, disabledReason, isFailedCopy, isJob, isServing, isUp, mainCopy,
+import { copyAt, copyDisplayState, describeImpact, disabledReason, isFailedCopy, isJob, isServing, isUp, mainCopy,
   nodeDisplayState, problemsOf } from './facts.js';
 import { ActionButton, runAction } from './jobs.js';
 import { useDeployments } from './apps.js';
@@ -117,7 +117,7 @@ export function ProblemCard({ w, deployments, isBare, isHeaded }) {
       html`${i > 0 && ', '}<${NodeLink} id=${id} />`)}</span>`}
     ${w.since > 0 && html` <span class="muted">for <${Since} t=${w.since} /></span>`}`;
   const text = html`<p>${w.text}</p>`;
-  const impact = w.impact && html`<p><span class="muted">Impact:</span> ${w.impact}</p>`;
+  const impact = w.impact && html`<p><span class="muted">Impact:</span> ${describeImpact(w)}</p>`;
   // For a node, the impact on its programs comes first, because the text gives only the technical reason.
   const description = node ? [subject, impact, text] : [subject, text, impact];
   return html`<li data-row>${!isHeaded && html`<${State} word=${w.failure ? 'bad' : 'warn'} as=${w.check.toUpperCase()} />`}

@@ -9,13 +9,15 @@ import { apiURL, get, post } from './router.js';
  *   sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>,
  *   rollouts: Map<string, Doc.Rollout>,
  *   problems: Doc.ProblemList, problemsByName: Map<string, Doc.ProblemRow[]>,
- *   health: Map<string, string>, connection: string, lastContact: number, skew: number }}
+ *   health: Map<string, string>, counts: Map<string, Doc.ReplicaCount>,
+ *   connection: string, lastContact: number, skew: number }}
  */
 export const state = {
   ready: false, cluster: /** @type {Doc.Cluster} */ ({}), nodes: [], apps: [], processes: new Map(), jobs: new Map(),
   moments: [], problems: { items: [], unknown: [], known: false }, sequences: new Map(),
   problemsByName: new Map(), // This holds the problems of each process and program.
   health: new Map(), // This holds the daemon's word for each application that has replicas.
+  counts: new Map(), // This holds the serving and the desired replicas of each program.
   samples: new Map(), // This holds the latest samples of each node.
   sets: new Map(), // This holds the latest roll-out of each set, by name.
   rollouts: new Map(), // This holds the latest roll-out of each app and release, by name.
@@ -132,6 +134,7 @@ function applySnapshot(s) {
   state.cluster = s.cluster;
   state.nodes = s.nodes.sort(byNick);
   state.health = new Map(Object.entries(s.health || {})); // A node of an earlier release sends none.
+  state.counts = new Map(Object.entries(s.counts || {}));
   setProblems(s.problems);
   state.apps = s.applications.map(reuseUnchanged);
   state.jobs = new Map(s.jobs.map((j) => [j.id, j]));
@@ -147,6 +150,7 @@ function applyChange(c) {
   if (c.cluster) state.cluster = c.cluster;
   if (c.problems) setProblems(c.problems);
   if (c.health) state.health = new Map(Object.entries(c.health));
+  if (c.counts) state.counts = new Map(Object.entries(c.counts));
   if (c.nodes) {
     const fresh = new Map(c.nodes.map((n) => [n.id, n]));
     state.nodes = state.nodes.map((n) => fresh.get(n.id) || n);

@@ -9,10 +9,11 @@ interface Application { name: string; managed: boolean; state: string; since: nu
 interface Job { id: number; action: string; target: string; node: string; strategy: string; args: string; signal: string; user: string; began: number; ended: number; state: string; text: string; tail: string; }
 interface Moment { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; }
 interface LastChange { kind: string; time: number; summary: string; }
-interface ProblemRow { key: string; check: string; failure: boolean; name: string; app: string; processes: string[]; node: string; at: string; text: string; hint: string; since: number; impact: string; evidence: string[]; quoted: number; change: LastChange; command: string; behind_step: boolean; origin: string; requires_login: boolean; consequences: ProblemRow[]; }
+interface ProblemRow { key: string; check: string; failure: boolean; name: string; app: string; processes: string[]; node: string; at: string; text: string; hint: string; since: number; impact: string; evidence: string[]; quoted: number; change: LastChange; command: string; behind_step: boolean; impact_is_count: boolean; origin: string; requires_login: boolean; consequences: ProblemRow[]; }
 interface ProblemList { items: ProblemRow[]; unknown: string[]; known: boolean; }
-interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; problems: ProblemList; health: Record<string, string>; }
-interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; problems: ProblemList; health: Record<string, string>; }
+interface ReplicaCount { serving: number; desired: number; }
+interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; problems: ProblemList; health: Record<string, string>; counts: Record<string, ReplicaCount>; }
+interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; problems: ProblemList; health: Record<string, string>; counts: Record<string, ReplicaCount>; }
 interface Step { process: string; number: number; node: string; began: number; ended: number; state: string; text: string; retries: number; }
 interface Sequence { app: string; kind: string; began: number; ended: number; steps: Step[]; }
 interface Stats { node: string; time: number; cpu: number[]; memory: number; processes: Record<string, number[]>; network: Record<string, number[]>; disk: Record<string, number[]>; usage: Record<string, number>; }

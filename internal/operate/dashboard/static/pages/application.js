@@ -1,5 +1,6 @@
 // This page shows an application of any kind, or a release. Its sections always have the same order: actions, state,
-// processes, charts, configuration and history. A section that does not apply is absent.
+// processes, charts, configuration and history. A section that does not apply is absent. Only the roll-out moves: while
+// it runs, it follows the state.
 import { html, Button, Head, Health, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound,
   nodeNames, Panel } from '../ui.js';
 import { useStore, findApp, state } from '../store.js';
@@ -27,6 +28,10 @@ import { NodesOf, describeProcess } from './processes.js';
 
 const followsRules = (/** @type {Doc.Application} */ a) => state.cluster.clustered && a.managed;
 
+// inSequence sorts processes by their start_sequence. Those without one come last.
+const inSequence = (/** @type {Doc.Process[]} */ processes) =>
+  processes.toSorted((p, q) => Number(q.start > 0) - Number(p.start > 0) || p.start - q.start);
+
 export function ApplicationPage({ args: [name], query }) {
   useStore('cluster');
   // `a` is undefined for a release without a group of the same name, and for an app that is scaled to 0.
@@ -40,6 +45,7 @@ export function ApplicationPage({ args: [name], query }) {
   const processes = (a || d)?.processes || [];
   // Replicas have their own table, unless their programs could not be loaded.
   const unlisted = processes.filter((p) => !a || !p.replica || (loaded.error && !programs.length));
+  const isRollingOut = d?.rollout.state === 'running';
   // The "Roll back" button depends on a later response. It comes last, so that it does not shift the other buttons.
   const acts = html`${a && html`<${Actions} a=${a} programs=${programs} isLoading=${!loaded.value && !loaded.error}
     query=${query} />`}${d && html`<${RollbackButton} d=${d} />`}`;
@@ -48,9 +54,10 @@ export function ApplicationPage({ args: [name], query }) {
       ${a && !a.managed && hasRules() && !processes.some((p) => p.replica)
         && html`<span class="badge">not managed by the rules</span>`}<//>
     <${AppSummary} name=${name} a=${a} processes=${processes} programs=${programs} version=${d?.current} />
+    ${isRollingOut && html`<div class="panels"><${LatestRollout} d=${d} /></div>`}
     <${OwnProblems} problems=${problemsWithOutput(name, d?.rollout.failure)} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
-    ${unlisted.length > 0 && html`<${Processes} name=${name} processes=${unlisted} query=${query} />`}
+    ${unlisted.length > 0 && html`<${Processes} name=${name} processes=${inSequence(unlisted)} query=${query} />`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
     ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}
     ${(a || isApp || programs.length > 0)
@@ -59,7 +66,7 @@ export function ApplicationPage({ args: [name], query }) {
     ${isApp && d && html`<div class="panels">
       ${programs.length > 0 && html`<${Data} d=${d} summary=${programs[0].data} />`}<${Secrets} name=${name} /></div>`}
     ${d && html`<div class="panels">
-      <${LatestRollout} d=${d} />
+      ${!isRollingOut && html`<${LatestRollout} d=${d} />`}
       <${Versions} d=${d} versions=${versions} error=${error || versionsError} /></div>`}
     ${isApp && versions.length > 0 && html`<${AppFile} d=${d} versions=${versions} query=${query} />`}
     ${a && unlisted.length > 0 && html`<${Sequences} name=${name} />`}

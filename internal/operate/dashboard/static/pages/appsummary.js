@@ -3,7 +3,7 @@
 import { html, NodeLink, plural } from '../ui.js';
 import { state } from '../store.js';
 import { countCopies, describeOperationalStatus, healthOf, isIdleJob, isLost, isNodeDown, isServing,
-  stateStyle } from '../facts.js';
+  isStartingNormally, stateStyle } from '../facts.js';
 import { Commit } from '../commit.js';
 import { UnknownProblems } from '../problem.js';
 
@@ -43,13 +43,16 @@ function DownNodes() {
 export function AppSummary({ name, a, processes, programs, version }) {
   const health = healthOf(name);
   const running = processes.reduce((sum, p) => sum + countCopies(p).up, 0);
-  const failure = a && describeOperationalStatus(a);
+  const isStarting = ['degraded', 'down'].includes(health) && !!a && isStartingNormally(a);
+  // The rules count a required process that waits for its turn as a failure.
+  const failure = a && !isStarting && describeOperationalStatus(a);
   // The health stays "ok" if a user has stopped the site or a required process, so the summary points out that case.
   const sites = programs.filter((p) => p.domains);
   const isSiteStopped = sites.length > 0 && sites.every((p) => p.desired === 0);
   const isPartlyStopped = health === 'ok' && (isSiteStopped || a?.major);
-  const outcome = isPartlyStopped ? 'is partly stopped' : (running > 0 ? outcomes : idleOutcomes)[health];
-  const word = isPartlyStopped ? 'warn' : health || 'unknown';
+  let outcome = (running > 0 ? outcomes : idleOutcomes)[health], word = health || 'unknown';
+  if (isStarting) [outcome, word] = ['is starting', 'STARTING'];
+  else if (isPartlyStopped) [outcome, word] = ['is partly stopped', 'warn'];
   return html`<section class="note appsummary ${stateStyle(word)[1]}" aria-label="State">
       <p>${outcome && html`<b>${name} ${outcome}.</b> `}${describeCounts(running, processes)}.</p>
       ${a?.partial && html`<p>You may see only a part of this application, so its overall state is not shown.</p>`}

@@ -2,12 +2,12 @@
 // lost nodes. The node page shows the processes, host statistics and log of one node.
 import { useLayoutEffect, useState } from '../vendor/standalone.module.js';
 import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Tabs, Toggle, NodeLink, AppLink,
-  Health, ProcessLink, Choice, Empty, processPath, nodeNames, formatTime, formatDuration, plural, useMedia } from '../ui.js';
+  Health, ProcessLink, Choice, Empty, nodeNames, formatTime, formatDuration, plural, useMedia } from '../ui.js';
 import { useStore, useWatch, findNode, now, findProcess, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, hostLoad, isUp,
-  processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
-  describeOperationalStatus, displayState, exclusiveJobNode, hasRules, appOf, isBlockedJob,
+  processStyle, isLost, isMissing, nodeDisplayState, readOnly, isServing, stateStyle,
+  describeOperationalStatus, healthOf, hasRules, appOf, isBlockedJob,
   isIdleCopy, nodeRemark } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
@@ -18,39 +18,17 @@ import { AppWhyButton, WhyButton } from '../ops.js';
 import { HistoryList } from '../past.js';
 import { useMarks } from '../marks.js';
 import { HostHistory } from '../usage.js';
+import { Chips, shownOn } from './chips.js';
 import { AllNodes, ProcessCount, buildRows, mostUrgent } from './nodetable.js';
+import { Tallies, shortfallsOf } from './tally.js';
 
-/** @import { NodeRow } from './nodetable.js' */
+/**
+ * @import { Deployment, Program } from '../apps.js'
+ * @import { NodeRow } from './nodetable.js'
+ */
 
-const maxChips = 30; // The map shows at most this many processes per application and node.
 const maxCards = 8; // The automatic view shows at most this many nodes as cards.
-
-function chips(a, n) {
-  const list = [];
-  for (const p of a.processes) {
-    const c = copyAt(p, n.id);
-    if (isServing(n) && c && (isUp(c.state) || c.state === 'STOPPING')) {
-      list.push([p, copyDisplayState(c), p.conflict ? 'conflict' : '']);
-    } else if (!p.on.length && plannedNode(p) === n.id && (isMissing(p, a) || isFailed(p))) {
-      list.push([p, p.state, 'hollow']);
-    } else if (c?.next_run > 0 && isIdleJob(p) && (!p.exclusive || exclusiveJobNode(p) === n.id)) {
-      list.push([p, displayState(p), '']);
-    }
-  }
-  return list;
-}
-
-function Chips({ a, n }) {
-  const list = chips(a, n);
-  return html`<ul class="chips">${list.slice(0, maxChips).map(([p, s, kind]) => {
-    const [icon, colour] = kind === 'conflict' ? ['alert', 'warn'] : processStyle(p) || stateStyle(s);
-    return html`<li key=${p.name}><a class="chip ${colour} ${kind}" href=${processPath(p.name, { node: n.nick })}
-      title=${`${p.name}: ${kind === 'conflict' ? 'conflict, ' : ''}${s}${p.why ? `. ${p.why}` : ''}`}><${Icon}
-        name=${icon} /><span>${p.process}</span><span class="sr"> ${s}
-        ${kind ? ` ${kind === 'hollow' ? 'should run here' : kind}` : ''}</span></a></li>`;
-  })}${list.length > maxChips && html`<li><a href=${pagePath(['processes'], { app: a.name,
-    node: n.nick })}>and ${list.length - maxChips} more</a></li>`}</ul>`;
-}
+const maxUnusualApps = 12;
 
 // describeFate says what has become of a process of a lost node. Failure strategies apply only to managed processes.
 /** @param {Doc.Process} [p] */
@@ -105,26 +83,49 @@ function NodeHead({ row }) {
     </div>`;
 }
 
-const AppHead = ({ a }) => html`<b class="cut"><${AppLink} name=${a.name} /></b><br />
-  <${Health} name=${a.name} /><${AppWhyButton} a=${a} />`;
+/** @param {{ a: Doc.Application, deployments: Deployment[], programs: Program[] }} props */
+function AppHead({ a, deployments, programs }) {
+  const d = deployments.find((x) => x.processes.some((p) => a.processes.includes(p)));
+  return html`<div class="subject"><b class="cut"><${AppLink} name=${a.name} /></b>
+    <span><${Health} name=${a.name} /><${AppWhyButton} a=${a} /></span>
+    ${d?.current && html`<small>version ${d.current.number}${d.name !== a.name && ` of ${d.name}`}</small>`}
+    ${d?.rollout.state === 'back' && html`<small class="warn">version ${d.rollout.number} rolled back</small>`}
+    <${Tallies} tallies=${shortfallsOf(a, programs)} /></div>`;
+}
+
+// UnusualApps lists the applications of which the cards of the nodes do not tell enough: those that are not ok, lack
+// processes, were rolled back, or are on no card.
+function UnusualApps({ rows, apps, deployments, programs }) {
+  const unusual = apps.filter((a) => (healthOf(a.name) || 'ok') !== 'ok' || shortfallsOf(a, programs).length > 0
+    || deployments.some((d) => d.name === a.name && d.rollout.state === 'back')
+    || !rows.some(({ n }) => shownOn(a, n).length));
+  const urgency = (/** @type {Doc.Application} */ a) => ['warn', 'bad'].indexOf(stateStyle(healthOf(a.name))[1]);
+  unusual.sort((a, b) => urgency(b) - urgency(a));
+  return unusual.length > 0 && html`<ul class="card rows unusual" aria-label="Applications">
+    ${unusual.slice(0, maxUnusualApps).map((a) =>
+    html`<li key=${a.name}><${AppHead} a=${a} deployments=${deployments} programs=${programs} /></li>`)}
+    ${unusual.length > maxUnusualApps && html`<li><a href="ui/?view=apps">All ${apps.length} applications</a></li>`}</ul>`;
+}
 
 const columnWidth = 160; // This is the width of a node's column in pixels.
 
-const Matrix = ({ nodes, rows, apps }) => html`<div class="wide" tabindex="0" role="region"
+const Matrix = ({ nodes, rows, apps, deployments, programs }) => html`<div class="wide" tabindex="0" role="region"
   aria-label="Applications by nodes"><table class="map" style=${{ minWidth: `${150 + nodes.length * columnWidth}px` }}>
   <thead><tr><th scope="col">Application</th>
   ${rows.map((row) => html`<th scope="col" key=${row.n.id}><${NodeHead} row=${row} /></th>`)}</tr></thead>
-  <tbody>${apps.map((a, i) => html`<tr key=${a.name}><th scope="row"><${AppHead} a=${a} /></th>
+  <tbody>${apps.map((a, i) => html`<tr key=${a.name}><th scope="row">
+    <${AppHead} a=${a} deployments=${deployments} programs=${programs} /></th>
     ${nodes.map((n) => (!isLost(n)
     ? html`<td key=${n.id}><${Chips} a=${a} n=${n} /></td>`
     : i === 0 && html`<td key=${n.id} rowspan=${apps.length} class="hatch"><${LostNode} n=${n} /></td>`))}</tr>`)}
     </tbody></table></div>`;
 
-const Cards = ({ rows, apps }) =>
-  html`<div class="cards nodecards">${rows.map(({ n }, i) =>
+const Cards = ({ rows, apps, deployments, programs }) =>
+  html`<${UnusualApps} rows=${rows} apps=${apps} deployments=${deployments} programs=${programs} />
+  <div class="cards nodecards">${rows.map(({ n }, i) =>
     html`<section class="card" key=${n.id} aria-label=${n.nick}><${NodeHead} row=${rows[i]} />
   ${isLost(n) ? html`<div class="hatch"><${LostNode} n=${n} /></div>`
-    : html`<dl>${apps.filter((a) => chips(a, n).length).map((a) =>
+    : html`<dl>${apps.filter((a) => shownOn(a, n).length).map((a) =>
     html`<dt key=${a.name}><${AppLink} name=${a.name} /></dt><dd><${Chips} a=${a} n=${n} /></dd>`)}</dl>`}</section>`)}
     </div>`;
 
@@ -138,7 +139,7 @@ const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['App
 const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], ['nodes', 'Table of nodes'],
   ['apps', 'Table of applications']];
 
-export function ClusterMap({ query }) {
+export function ClusterMap({ query, deployments, programs }) {
   useStore('cluster', 'stats', 'rollouts');
   useGauges();
   const { nodes, apps } = state;
@@ -148,11 +149,12 @@ export function ClusterMap({ query }) {
   const rows = mostUrgent(buildRows(nodes), !query.view && !isWide ? maxCards : Infinity);
   const hasDashes = apps.some((a) => a.processes.some((p) => !p.on.length && (isMissing(p, a) || isFailed(p))));
   return html`<div class="acts where"><h2 class="grow">Where it runs</h2>
+      <a href="ui/processes">All processes</a>
       ${rows.length < nodes.length && html`<${Button} label=${`Show all ${nodes.length} nodes`}
         onClick=${() => updateQuery({ view: 'nodes' })} />`}
       <${Choice} label="Show" value=${query.view || ''} options=${views} onChange=${(view) => updateQuery({ view })} />
     </div>
-    <${View} nodes=${nodes} rows=${rows} apps=${apps} query=${query} />
+    <${View} nodes=${nodes} rows=${rows} apps=${apps} deployments=${deployments} programs=${programs} query=${query} />
     ${(v === 'map' || v === 'cards') && hasDashes
       && html`<p class="legend">
         A dashed process should run but is down. The map shows it on its last node, or on the first node of its rules.

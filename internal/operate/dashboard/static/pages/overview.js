@@ -6,7 +6,6 @@ import { countStates, isIdleJob, isServing } from '../facts.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { LastDay, day, useActivity } from '../activity.js';
 import { ClusterMap } from './nodes.js';
-import { Running } from './running.js';
 import { UnfinishedRollouts } from './sets.js';
 import { LostNodes, Problems } from './wrong.js';
 
@@ -44,10 +43,10 @@ export function OverviewPage({ query }) {
     <${LostNodes} deployments=${deployments} />
     ${cluster.state === 'SYNCHRONIZATION' && html`<${Synchronization} />`}
     <${UnfinishedRollouts} /><${Problems} deployments=${deployments} programs=${programs} />
-    <${ClusterMap} query=${query} />
+    <${ClusterMap} query=${query} deployments=${deployments} programs=${programs} />
+    ${error && html`<p class="note warn">${error}</p>`}
     <div class="panels">
-      ${apps.length > 0 ? html`<${Running} deployments=${deployments} programs=${programs} error=${error} />`
-        : html`<${Empty}>${`No program is configured.
+      ${apps.length === 0 && html`<${Empty}>${`No program is configured.
         Deploy an app, or add a [program:x] section to a node and choose Update on its page.`}<//>`}
       <${LastDay} ...${activity} /></div>`;
 }

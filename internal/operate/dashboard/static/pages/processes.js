@@ -63,7 +63,8 @@ const sorts = {
 };
 
 const searchText = (p) =>
-  `${p.name} ${p.on.map(nick).join(' ') || nick(p.where)} ${displayState(p)} ${p.state} ${p.why}`.toLowerCase();
+  `${p.name} ${p.program} ${p.on.map(nick).join(' ') || nick(p.where)} ${displayState(p)} ${p.state} ${p.why}`
+    .toLowerCase();
 const stateFilters = {
   failed: isFailed,
   conflict: (p) => p.conflict,

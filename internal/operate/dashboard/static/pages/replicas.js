@@ -7,8 +7,8 @@ import { ProgramButtons } from '../appactions.js';
 import { ActionButtons } from '../jobs.js';
 import { WhyButton, sanitize } from '../ops.js';
 import { describeProcess } from './processes.js';
-import { Count, tallyReplicas } from './running.js';
 import { hostPort, useEndpoints } from './services.js';
+import { Count, tallyReplicas } from './tally.js';
 
 /** @import { Program } from '../apps.js' */
 

@@ -7,6 +7,7 @@ import { namespec } from '../apps.js';
 import { RollbackButton } from '../appactions.js';
 import { ProblemCard, UnknownProblems } from '../problem.js';
 import { RolloutFacts } from '../rollout.js';
+import { tallyReplicas } from './tally.js';
 
 /** @import { Deployment, Program } from '../apps.js' */
 
@@ -34,8 +35,9 @@ function Cards({ problems, deployments, first = maxShown }) {
 
 /** NoFailure describes a cluster whose list has no failure. @param {{ programs: Program[] }} props */
 function NoFailure({ programs }) {
-  // The counts of "What is running" arrive later than the event stream, and the summary must agree with both.
-  const incomplete = programs.filter((p) => p.running < p.desired).map((p) => namespec(p.group, p.name));
+  // A replica without a node has no process that could be awaited, so the summary also follows the counts of the map.
+  const incomplete = programs.map(tallyReplicas).filter((t) => t.running < t.desired)
+    .map((t) => namespec(t.group, t.name));
   const names = [...new Set([...awaitedNames(), ...incomplete])].sort();
   if (names.length) return html`<${Awaited} names=${names} />`;
   if (!areProblemsKnown() || state.cluster.no_majority || state.cluster.state === 'SYNCHRONIZATION') return null;

@@ -1,0 +1,33 @@
+package dashboard
+
+import (
+	"maps"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// CountByProgram holds the count of each program with replicas, by namespec. A published map is never changed.
+//
+// The pages take every such count from here, also that in the impact of a problem. The list of problems and the
+// responses to requests are seconds older than the stream, so their counts would disagree during a crash loop.
+type CountByProgram map[string]doctor.ReplicaCount
+
+func countPrograms(scheduler *cluster.View) CountByProgram {
+	counts := CountByProgram{}
+	for _, p := range scheduler.Programs {
+		counts[p.Name.String()] = doctor.CountReplicas(p)
+	}
+	return counts
+}
+
+// filterCounts returns the counts of the programs whose problems the user may see.
+func (o scope) filterCounts(all CountByProgram) CountByProgram {
+	kept := maps.Clone(all)
+	maps.DeleteFunc(kept, func(name string, _ doctor.ReplicaCount) bool {
+		subject := doctor.Problem{Name: name, App: process.ParseNamespec(name).Group}
+		return !subject.IsVisibleTo(o.Caller)
+	})
+	return kept
+}
