@@ -140,7 +140,7 @@ func TestApps(t *testing.T) {
 		tb.fill("dialog[open] input", "4")
 		tb.agree()
 		tb.toast("done", "from 3 to 4")
-		tb.until("four run", web+`.innerText.includes('4 of 4')`)
+		tb.until("four run", web+`.innerText.includes('4 of 4') && T.find('.replicas a.chip', 'web_3')`)
 		tb.clickOn(web + `.querySelector('[data-do=restart-replicas]')`)
 		tb.until("it lists the replicas", `T.find('dialog[open] li', 'web_3 on node_')`)
 		tb.agree()
