@@ -2,7 +2,7 @@
 include test/common.mk
 
 # Each release takes minutes to compile, so the starts from the older ones are left to make nightly.
-RELEASES ?= c0bfcd34
+RELEASES ?= ac2bbf4d7
 
 .PHONY: all browser daemons upgrade skipped blackbox
 

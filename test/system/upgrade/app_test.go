@@ -35,7 +35,8 @@ schedule=@every 2s
 // TestUpgradeWithApp upgrades a cluster that "cluster init" has formed, and operates its app through a saved login.
 func TestUpgradeWithApp(t *testing.T) {
 	startFromEach(t, testUpgradeWithApp,
-		releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithApps)
+		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains,
+		releaseWithApps)
 }
 
 func testUpgradeWithApp(t *testing.T, released string) {

@@ -39,7 +39,7 @@ request_timeout=120
 // visitor places orders.
 func TestUpgradeWithDomainAndData(t *testing.T) {
 	startFromEach(t, testUpgradeWithDomainAndData,
-		releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains)
+		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains)
 }
 
 func testUpgradeWithDomainAndData(t *testing.T, released string) {

@@ -17,13 +17,15 @@ const (
 	releaseWithData          = "bdf2ba0a"
 	releaseWithSnapshots     = "51f60cf3"
 	releaseWithPackedReports = "c0bfcd34"
+	releaseWithTickets       = "ac2bbf4d7"
 )
 
 // skipUnlessChosen skips the test unless the variable UPGRADE, which make sets to RELEASES, lists the commit.
 func skipUnlessChosen(t *testing.T, commit string) {
 	t.Helper()
 	known := []string{
-		releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithApps, releaseWithSets,
+		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains,
+		releaseWithApps, releaseWithSets,
 	}
 	chosen := strings.Fields(os.Getenv("UPGRADE"))
 	for _, name := range chosen {

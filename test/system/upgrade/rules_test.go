@@ -91,7 +91,7 @@ const ledgerRows = "ledger/current/data/rows"
 // A node cannot renew its leases while it changes its binary, which takes seconds on a busy machine. The exclusive
 // programs have stopwaitsecs=0, so that the node need not reserve a part of the short lease for stopping them.
 func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
-	for _, commit := range []string{releaseWithPackedReports, releaseWithSnapshots} {
+	for _, commit := range []string{releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots} {
 		t.Run(commit, func(t *testing.T) {
 			testUpgradeWithRulesAndSnapshot(t, buildRelease(t, commit), commit == releaseWithSnapshots)
 		})

@@ -32,7 +32,7 @@ startsecs=0
 // not run again by itself, and the app must survive the loss of its node through the copy.
 func TestUpgradeWithStickyApp(t *testing.T) {
 	startFromEach(t, testUpgradeWithStickyApp,
-		releaseWithPackedReports, releaseWithSnapshots, releaseWithData)
+		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData)
 }
 
 func testUpgradeWithStickyApp(t *testing.T, released string) {

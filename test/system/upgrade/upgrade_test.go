@@ -76,7 +76,8 @@ exec sleep 100000
 // TestUpgradeFromRelease upgrades three nodes one by one, and uses the cluster while it runs both versions.
 func TestUpgradeFromRelease(t *testing.T) {
 	startFromEach(t, testUpgradeFromRelease,
-		releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains, releaseWithSets)
+		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains,
+		releaseWithSets)
 }
 
 func testUpgradeFromRelease(t *testing.T, released string) {
