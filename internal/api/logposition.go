@@ -59,13 +59,14 @@ func (p *logPositions) advance(node, since string) {
 
 // add records a line, and reports whether the client still lacks it.
 func (p *logPositions) add(l *output.Line) (isNew bool) {
-	if l.Name == "" { // No new request repeats a notice.
+	if l.Name == "" { // A line without a name is a notice, which a resumed stream never repeats.
 		return true
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(l.Time) != len(output.TimeFormat) {
-		isRepeated := l.Time == "" && p.resumed[l.Node] // A line without a time is from before the first request.
+		// A line without a time was written before the first request, so a resumed stream must not send it again.
+		isRepeated := l.Time == "" && p.resumed[l.Node]
 		return !isRepeated
 	}
 	switch at := p.of(l.Node); {

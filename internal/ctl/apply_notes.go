@@ -28,8 +28,8 @@ func (c *control) announceDuration(plan ops.SetPlan) {
 	}
 }
 
-// noteSkippedFiles lists the entries of a folder that do not belong to its set. A person also reads why a script among
-// them does not reach the nodes.
+// noteSkippedFiles lists the entries of a folder that do not belong to its set. On a terminal, it also explains that
+// a set does not copy scripts to the nodes.
 func (c *control) noteSkippedFiles(names []string) {
 	reason := ""
 	if isTerminal(c.errOut) {

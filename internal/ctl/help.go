@@ -93,7 +93,8 @@ func help(ctx context.Context, c *control, in *invocation) error {
 }
 
 // explainCommand implements "help COMMAND". For a command of Supervisor or Supvisors, the standard output must match
-// the original, so all additions are advice. On a terminal, the title of a topic that is no command lists that topic.
+// the original, so all additions are advice. If the words name a topic instead of a command, it lists the commands of
+// that topic.
 func (c *control) explainCommand(words []string) {
 	cmd, surplus := c.commands.resolve(words)
 	topics := c.commands.topicsNamed(strings.Join(words, " "))

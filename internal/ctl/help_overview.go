@@ -20,7 +20,7 @@ type route struct {
 var routes = []route{
 	{
 		advice: `Form a cluster with "supvisors cluster init" and "supvisors join". Give programs
-the option "replicas", or keep your rules of Supvisors, and apply their folder.`,
+the option "replicas", or Python Supvisors' rules, and apply their folder.`,
 		commands: []string{
 			"apply", "apps", "nodes", "status", "logs", "why", "doctor", "stop", "start", "restart", "scale", "dashboard",
 		},
@@ -49,7 +49,8 @@ func (t commandTable) dailyOverview() string {
 	return daily.overview()
 }
 
-// topicsNamed returns the topics with a title, in any case. "cluster" selects all titles that begin with "Cluster:".
+// topicsNamed returns the topics that have the given title, ignoring letter case. The title "cluster" selects all topics
+// whose titles begin with "Cluster:".
 func (t commandTable) topicsNamed(title string) (found commandTable) {
 	for _, topic := range t {
 		heading, _, _ := strings.Cut(topic.title, ":")

@@ -56,8 +56,8 @@ func (c *control) reload(ctx context.Context, method string, group ...any) (chan
 	return found, nil
 }
 
-// adviseOnUnreadFiles follows update and reread. It names the command for the files that they do not read: the app file
-// of the current folder, or else the folder of a set, if the daemon has found no change in its own files.
+// adviseOnUnreadFiles runs after update and reread, which read neither an app file nor the folder of a set. It suggests
+// deploy if the current folder has an app file. Otherwise it suggests apply if the daemon has found no change.
 func adviseOnUnreadFiles(_ context.Context, c *control, in *invocation) {
 	app := readFolderApp()
 	foundNothing := c.advice != nil && !c.advice.foundChanges && c.exitStatus == exitSuccess

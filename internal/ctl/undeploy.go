@@ -36,7 +36,7 @@ func (c *control) undeployHint(ctx context.Context, in *invocation) string {
 	return ""
 }
 
-// adviseOnRemoval follows the command remove, which changes no file. It says how to remove an app or a program
+// adviseOnRemoval runs after the command remove, which changes no file. It says how to remove an app or a program
 // permanently.
 func adviseOnRemoval(ctx context.Context, c *control, in *invocation) {
 	if c.exitStatus == exitInvalidArgs || c.sawUnknownName || len(in.names) == 0 { // These errors have their own hints.
@@ -46,5 +46,5 @@ func adviseOnRemoval(ctx context.Context, c *control, in *invocation) {
 		c.suggest(in.command, hint)
 		return
 	}
-	c.adviseOnScreen("To remove a program permanently, delete its section. Then write update, or for a set: apply FOLDER")
+	c.adviseOnScreen(`To remove a program permanently, delete its section. Then run "update", or "apply FOLDER" for a set.`)
 }

@@ -377,9 +377,9 @@ func (s *Supervisor) awaitStart(ctx context.Context, m *proc, watch *child.Watch
 	}
 }
 
-// FindWaitingStart looks for a start that has gone on after its client got a *DependencyError. It returns the process
-// that still blocks the start, or "", and a function that waits for the start again. That function is nil if the
-// process has no dependencies, is not up, or waits for one that keeps restarting.
+// FindWaitingStart looks for a start that has continued after its client got a *DependencyError. It returns the name of
+// the process that still blocks the start, or "", and a function that waits for the start again. That function is nil if
+// the process has no dependencies, is neither starting nor running, or waits for a dependency that keeps restarting.
 func (s *Supervisor) FindWaitingStart(ns process.Namespec) (blockedBy string, wait func(context.Context) error) {
 	graph := s.currentGraph()
 	if graph == nil {

@@ -24,7 +24,8 @@ func deployShop(ctx context.Context, bin, dir, app string, n *demoNode) error {
 	}
 	deploy := exec.CommandContext(ctx, filepath.Join(bin, "supervisorctl"), "-c", n.configFile, "deploy", app)
 	fmt.Println("$", deploy)
-	// The output for scripts has the shop's address without its port, so the demo shows it only after a failure.
+	// Without a terminal, deploy prints the shop's address without its port, which would mislead the user. The demo
+	// therefore shows that output only after a failure.
 	var forScripts bytes.Buffer
 	deploy.Stdout = &forScripts
 	if term.IsTerminal(os.Stdout.Fd()) {

@@ -39,7 +39,7 @@ func TestDetachedGateRefusesOnlyEarlierTokens(t *testing.T) {
 	})
 }
 
-// A command continues, because it may be the one that removes the node.
+// Detach ends the streams of tokens. A running command continues, because that command may be removing the node.
 func TestDetachEndsStreamsOfTokens(t *testing.T) {
 	for _, tt := range []struct {
 		name, method  string

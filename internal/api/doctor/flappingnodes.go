@@ -12,7 +12,7 @@ import (
 // Losses has the last few times at which one node has lost each of the others, by identifier and oldest first.
 type Losses map[string][]time.Time
 
-// cutSpread is how far apart a node that is cut off may notice the losses of its peers.
+// cutSpread is the time within which a node that is cut off notices the loss of all its peers.
 const cutSpread = 10 * time.Second
 
 // LossesIn returns the losses that the node with the given view has seen, except while it was cut off itself. The result

@@ -32,5 +32,5 @@ func CountReplicas(p *cluster.ProgramView) ReplicaCount {
 	return count
 }
 
-// IsImpactCount reports whether Impact is the text of Count, which a front end with a newer count may replace.
+// IsImpactCount reports whether Impact only states Count. A front end that has a newer count may then show that count.
 func (p Problem) IsImpactCount() bool { return p.Impact == p.Count.String() }

@@ -12,7 +12,7 @@ import (
 
 var threeVoters = []string{"n1", "n2", "n3"}
 
-// A lone is the core of n1 without a network, so that a test decides about every message. It has threeVoters.
+// The type lone wraps the core of n1 without a network, so that a test controls every message. Its voters are threeVoters.
 type lone struct{ *Core }
 
 func newLone(saved Saved) lone {

@@ -70,7 +70,7 @@ type Config struct {
 	SaveSettings func(settings.File) error
 	// OnAddressChange is called with each new "ip:port" of this node. It may be nil, and must not block.
 	OnAddressChange func(address string)
-	// OnLeftForGood is called by a Withdraw that makes the peers forget the node, and OnJoined by a successful Join.
+	// Withdraw calls OnLeftForGood if it makes the peers forget the node. Join calls OnJoined if it succeeds.
 	// The calls do not overlap. Both fields may be nil.
 	OnLeftForGood, OnJoined func()
 	// Shutdown shuts down or restarts the daemon. It must not wait for the Node.

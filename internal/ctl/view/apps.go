@@ -96,7 +96,7 @@ func (p Page) appSummary(app App) {
 	}
 }
 
-// maxNamedNodes is how many nodes the row of a program names. It counts the others.
+// maxNamedNodes is how many nodes the row of a program names. The row gives only the number of further nodes.
 const maxNamedNodes = 3
 
 // withNodes puts the nodes of a program before the details of its row.

@@ -43,7 +43,7 @@ type Cluster struct {
 type Joining struct {
 	// Availability is Serving, Reserved or Withdrawn.
 	Availability cluster.Availability
-	// Since is when the registration that decides Availability last changed. It may be zero.
+	// Since is the time of the last change to the node's registration, from which Availability comes. It may be zero.
 	Since time.Time
 	// Secret replaces the cluster secret from the configuration, unless it is empty.
 	Secret string

@@ -10,8 +10,9 @@ import (
 
 // CountByProgram holds the count of each program with replicas, by namespec. A published map is never changed.
 //
-// The pages take every such count from here, also that in the impact of a problem. The list of problems and the
-// responses to requests are seconds older than the stream, so their counts would disagree during a crash loop.
+// The pages take every count of replicas from this map, including the count in the impact of a problem. The list of
+// problems and the API's responses are seconds older than the event stream, so their counts would disagree with it
+// during a crash loop.
 type CountByProgram map[string]doctor.ReplicaCount
 
 func countPrograms(scheduler *cluster.View) CountByProgram {

@@ -45,7 +45,8 @@ type ProblemRow struct {
 	Command   string      `json:"command"`
 	// IsBehindStep is true if a start of the affected processes alone would pass a step.
 	IsBehindStep bool `json:"behind_step"`
-	// IsImpactCount is true if Impact is a count of replicas. The pages replace it by that in [CountByProgram].
+	// IsImpactCount is true if Impact is a count of replicas. The pages then show the newer count from
+	// [CountByProgram] instead.
 	IsImpactCount bool `json:"impact_is_count"`
 
 	// Origin and RequiresLogin are the fields of [doctor.Origin].

@@ -171,7 +171,8 @@ func (a *announcer) readAlarms() (alarms []history.Record) {
 	filter := recordFilter{groups: r.Groups, when: r.When, names: r.Names, activeAlarms: map[string]string{}}
 	for _, record := range h.Select(history.Query{After: a.lastRecord}) {
 		last = max(last, record.ID)
-		// An earlier daemon may have recorded this while it was cut off. The list has the problem if it still exists.
+		// Before its restart, the daemon may have recorded a degraded program only because the node was cut off. If the
+		// program is really degraded, the list of problems reports it.
 		mayBeRefuted := record.Alarm == config.NotifyDegraded && record.ID <= a.lastEarlierRecord
 		if record.Result != history.ResultCancelled && !mayBeRefuted && filter.wants(&record) {
 			alarms = append(alarms, record)

@@ -12,7 +12,7 @@
 //   - read.go: byte ranges for Supervisor's readLog and tail methods
 //   - follow.go: streaming of new output
 //   - history.go, identity.go, lines.go, reader.go, gzip.go: reading across rotated files
-//   - marks.go, author.go, timestamp.go, times.go: when and by whom lines were written
+//   - marks.go, author.go, timestamp.go, times.go: when and by which process lines were written
 //   - format.go: the "time" and "json" line formats
 //   - syslog.go, forward.go, server.go: local and remote syslog
 //   - errors.go: the errors for a missing file and a hanging disk

@@ -255,7 +255,7 @@ func (l *logMarks) write(fresh []Mark) error {
 	return nil
 }
 
-// thinMarks drops every second mark of the older half. The mark before it then covers the output of both.
+// thinMarks drops every second mark of the older half. The mark before a dropped mark then covers its output too.
 func thinMarks(marks []Mark) []Mark {
 	older := marks[:len(marks)/2]
 	rest := make([]Mark, 0, len(marks))
@@ -281,8 +281,8 @@ func thinMarks(marks []Mark) []Mark {
 	return append(rest, marks[len(older):]...)
 }
 
-// dropOverwritten removes the marks of output that a truncation has removed: those for which a later mark of the same
-// file has no greater offset. It reuses the slice.
+// dropOverwritten removes the marks whose output was lost when the file was truncated. That is the case if a later
+// mark of the same file has the same or a lower offset. The result reuses the slice.
 func dropOverwritten(marks []Mark) []Mark {
 	lowest := map[uint64]int64{}
 	first := len(marks)
@@ -303,8 +303,9 @@ func replaceFile(name string, data []byte) error {
 	return os.Rename(name+".new", name)
 }
 
-// authorRecord takes the place of the file ID in a record that is no mark. Such a record has an Author in place of the
-// offset, which applies to the later marks with its PID. A release that knows no authors finds no file with this ID.
+// authorRecord is the file ID of a stored record that holds an Author instead of a mark. The Author is in the field of
+// the offset, and applies to the later marks with the same PID. Releases up to 0.6 ignore such a record, because no
+// file has this ID.
 const authorRecord = 0
 
 func encodeMarks(to []byte, marks []Mark) []byte {

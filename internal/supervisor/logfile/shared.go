@@ -22,23 +22,23 @@ type sharedLog struct {
 	// size counts the bytes toward the next rotation. It leaves out what other processes append, because two daemons
 	// that rotate at the same moment would overwrite each other's backups.
 	size int64
-	// end is the offset at which the next chunk lands, as far as it is known.
+	// end is the offset of the next write. It is too low if another process has appended since the last measurement.
 	end int64
 	// measured is when end was last compared with the file.
 	measured time.Time
-	// truncated, if not zero, is about when another process has truncated the file. The next mark resets it.
+	// truncated is the approximate time at which another process truncated the file, or zero. The next mark resets it.
 	truncated time.Time
 	// rotated is the argument of the last call of Rotate.
 	rotated time.Time
-	// index has received the last mark. It is nil before the first one.
+	// index is the index that received the last mark. It is nil before the first mark.
 	index *LogIndex
 }
 
 // sharedLogs maps a fileKey to its *sharedLog. An entry changes only under the lock of its sharedLog.
 var sharedLogs sync.Map
 
-// lock takes the lock of the Writer's log, after a slot of its disk, and returns that disk for unlock. The caller must
-// hold w.mu.
+// lock acquires a slot of the Writer's disk, and then locks w.log. It returns the disk, which unlock needs. The caller
+// must hold w.mu.
 func (w *Writer) lock() *disk {
 	d := w.disk.acquire()
 	w.log.mu.Lock()
@@ -51,8 +51,9 @@ func (w *Writer) unlock(d *disk) {
 	d.release()
 }
 
-// share makes w a Writer of the file with the given key, and exchanges the lock that it holds if necessary. The other
-// Writers may have moved on to a new file by the time that w has their lock.
+// share attaches w to the sharedLog of the file with the given key. The caller holds the lock of w.log before and after
+// the call, although w.log may change. While w waits for the new lock, the other Writers may rotate the file, so w may
+// be behind when share returns.
 func (w *Writer) share(key fileKey) {
 	leads := !w.isBehind() || w.log.key == fileKey{}
 	w.key = key
@@ -72,7 +73,7 @@ func (w *Writer) share(key fileKey) {
 	}
 }
 
-// leave gives w a locked sharedLog of its own, which has no file.
+// leave detaches w from its sharedLog, and unlocks that log. It gives w a new, locked sharedLog that has no file.
 func (w *Writer) leave() {
 	if l := w.log; l != nil {
 		l.writers = slices.DeleteFunc(l.writers, func(other *Writer) bool { return other == w })
@@ -85,7 +86,8 @@ func (w *Writer) leave() {
 	w.log.mu.Lock()
 }
 
-// moveTo gives up the current file, and reports whether l has become the sharedLog of the file with the given key.
+// moveTo detaches l from its file, and registers l for the file with the given key. It returns false if the key is zero,
+// or if that file already has a sharedLog.
 func (l *sharedLog) moveTo(key fileKey) bool {
 	sharedLogs.CompareAndDelete(l.key, l)
 	l.key, l.size, l.end, l.truncated = fileKey{}, 0, 0, time.Time{}
@@ -109,10 +111,10 @@ func (w *Writer) follow() {
 	}
 }
 
-// measure notes the real size of the file.
+// measure records the real size of the file, and detects a truncation.
 func (l *sharedLog) measure(size int64, now time.Time) {
 	if size < l.end {
-		// Another process has truncated the file, for example logrotate with copytruncate. What it holds now was
+		// Another process has truncated the file, for example logrotate with copytruncate. The present content was
 		// written within checkInterval of the last measurement, because a later write would have measured again.
 		l.truncated = l.measured
 	}
@@ -123,7 +125,8 @@ func (l *sharedLog) measure(size int64, now time.Time) {
 func (l *sharedLog) mark(from Origin, now time.Time) {
 	m := Mark{File: l.key.id, Offset: l.end, Time: now, PID: from.PID, Author: from.Author}
 	if from.Index == nil || l.index != nil && l.index.path != from.Index.path {
-		// The index of another name of the file must learn that its own program is no longer the author.
+		// Each path of the file has its own index. The index of the previous mark gets this mark too, because it would
+		// otherwise attribute the chunk to the previous author.
 		l.index.Add(m)
 	}
 	if from.Index == nil {
@@ -140,14 +143,15 @@ func (l *sharedLog) mark(from Origin, now time.Time) {
 	l.index.Add(m)
 }
 
-// retention says where the rotated files of a log are, how many are kept, and who compresses them.
+// retention says where the rotated files of a log are, how many are kept, and whether they are compressed.
 type retention struct {
 	path       string
 	backups    int
 	compressor *Compressor
 }
 
-// retention combines the settings of all Writers of the file, so that none loses a backup that it was promised.
+// retention combines the settings of all Writers of the file. It keeps the largest number of backups, and compresses them
+// if any Writer does.
 func (w *Writer) retention() retention {
 	r := retention{path: w.ownName()}
 	for _, other := range w.log.writers {

@@ -49,7 +49,7 @@ func TestSharedRotation(t *testing.T) {
 	}
 }
 
-// What one Writer does to the file holds for the other one.
+// If one Writer changes the file, the other Writer follows.
 func TestSharedChanges(t *testing.T) {
 	due := time.Now()
 	tests := map[string]struct {

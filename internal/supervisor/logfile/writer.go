@@ -30,7 +30,7 @@ type Writer struct {
 	stream *stream
 	// key identifies file. It is zero for a stream, and after Close.
 	key fileKey
-	// log is never nil. Its lock comes after mu, and unexported methods expect both to be held.
+	// log is never nil. Lock mu before log.mu. The unexported methods expect the caller to hold both locks.
 	log *sharedLog
 	// limit is the size that triggers the next rotation. It exceeds maxBytes after a failed rotation.
 	limit int64
@@ -169,8 +169,8 @@ func (w *Writer) Recreate() error {
 // third of the time of a short write.
 const checkInterval = 100 * time.Millisecond
 
-// checkFile changes to the file that other Writers have started. At most once per checkInterval, it also measures the
-// file, and recreates it if it was removed.
+// checkFile switches to the new file if another Writer has rotated the log. At most once per checkInterval, it also
+// measures the file, and recreates it if it was removed.
 func (w *Writer) checkFile(now time.Time) error {
 	w.follow()
 	if now.Sub(w.lastCheck) < checkInterval {
@@ -243,8 +243,8 @@ func (w *Writer) closeFile() error {
 
 // open opens the path and makes it the current file. If opening fails, the Writer is unchanged.
 func (w *Writer) open() error {
-	// Another Writer may rotate the file before this one has got their common lock. The limit is for file systems on
-	// which a name and an open file never look the same.
+	// Another Writer may rotate the file before w has their common lock, so open tries again until the path leads to
+	// the open file. The limit ends the loop on file systems on which os.SameFile never matches the two.
 	const maxMismatches = 10
 	for mismatches := 0; ; {
 		if err := w.openOnce(); err != nil {

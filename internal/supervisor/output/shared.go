@@ -18,7 +18,7 @@ const unknownName = "*"
 // not recorded: Name covers all the sources, as in "worker:*" or "mailer,web".
 type file struct {
 	Source
-	// paths has each spelling of the path, because each has its own marks.
+	// paths has every path by which a source names the file, because the marks are stored by path.
 	paths []string
 	// names has the name of each process that writes to the file.
 	names []string
@@ -98,8 +98,8 @@ func commonName(names []string) string {
 	return strings.Join(list, ",")
 }
 
-// attribute gives a line the name and the stream of its author, as far as they are known. It reports whether q may
-// have asked for that author.
+// attribute gives a line the name and the stream of its author, as far as they are known. It returns false only
+// if the line is known to come from a process or a stream that q does not select.
 func (f *file) attribute(line *Line, author logfile.Author, q *Query) (isSelected bool) {
 	if author == 0 || author.IsSeveral() && f.Name != f.names[0] {
 		return true

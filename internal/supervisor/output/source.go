@@ -64,9 +64,9 @@ type lineFilter struct {
 	// file is the ID of the file that contained the previous line.
 	file  uint64
 	marks []logfile.Mark
-	// isUndated is the result of isUndatedSince for that file.
+	// isUndated is true if the lines of that file have no times, and may be newer than Query.Since. See isUndatedSince.
 	isUndated bool
-	// beganLater is true if the file before that one was still written after Query.Until.
+	// beganLater is true if that file began after Query.Until, because the next older file was modified after that time.
 	beganLater bool
 	// cutoff is the offset in that file of the first output after Query.Until.
 	cutoff int64

@@ -19,7 +19,7 @@ func (p drainer) refuseTokens() {
 	p.keepLeft(now)
 }
 
-// acceptTokens undoes refuseTokens after a join, unless the node knows that the other nodes shut it out.
+// acceptTokens undoes refuseTokens after a join, unless the node knows that it is excluded or must leave.
 func (p drainer) acceptTokens() {
 	if p.Identity != nil && (p.Identity.ExclusionReason() != nil || p.Identity.MustLeave()) {
 		return
@@ -28,7 +28,8 @@ func (p drainer) acceptTokens() {
 	p.keepLeft(time.Time{})
 }
 
-// restoreTokenRefusal makes a daemon that starts outside its cluster refuse the tokens if its node has left for good.
+// restoreTokenRefusal runs when the daemon starts. It refuses the cluster's tokens again if the node has left for good
+// and has not joined since.
 func (p drainer) restoreTokenRefusal(r availabilityRecord) {
 	left := r.leftAt(p.Joining)
 	isUnregistered := p.Joining.Availability == cluster.Withdrawn
@@ -54,8 +55,9 @@ func (p drainer) keepLeft(left time.Time) {
 
 // leftAt returns when the node left its cluster for good, or the zero time.
 func (r availabilityRecord) leftAt(joining clusternode.Joining) time.Time {
-	// With the agent API, releases up to 0.6 stored only the time of a removal, just after they had unregistered the
-	// node. They kept that time when the node was registered again.
+	// Releases up to 0.6 did not store Left. To remove a node with the agent API, they unregistered it and then stored
+	// only Since, which they kept after a new registration. So Since is the time of a removal only if the node is
+	// unregistered, and its registration has not changed since then.
 	endsRegistration := joining.Availability == cluster.Withdrawn && !r.Drained && !r.Since.Before(joining.Since)
 	if r.Left.IsZero() && (r.Removed || endsRegistration) {
 		return r.Since

@@ -66,7 +66,8 @@ func (p drainer) obeyRemoval(ctx context.Context) error {
 	if !p.Identity.MustLeave() {
 		return nil
 	}
-	p.refuseTokens() // Leave may take long, and it fails if a client of the agent API has unregistered the node.
+	// The tokens are refused first, because Leave may take long, and fails if the agent API has unregistered the node.
+	p.refuseTokens()
 	if err := p.Leave(ctx); err != nil {
 		return err
 	}

@@ -98,7 +98,8 @@ export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!s
 // undefined if the user may access only a part of the application.
 export const healthOf = (/** @type {string} */ name) => state.health.get(name);
 
-// describeImpact returns the impact of a problem. A count of replicas is the current one, as everywhere on a page.
+// describeImpact returns the impact of a problem. If the impact is a count of replicas, it uses the latest count, so
+// that all counts on a page agree.
 /** @param {Doc.ProblemRow} w */
 export function describeImpact(w) {
   const count = w.impact_is_count && state.counts.get(w.name);

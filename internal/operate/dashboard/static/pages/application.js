@@ -1,6 +1,6 @@
 // This page shows an application of any kind, or a release. Its sections always have the same order: actions, state,
-// processes, charts, configuration and history. A section that does not apply is absent. Only the roll-out moves: while
-// it runs, it follows the state.
+// processes, charts, configuration and history. A section that does not apply is absent. The exception is a running
+// roll-out, which is shown directly below the state.
 import { html, Button, Head, Health, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound,
   nodeNames, Panel } from '../ui.js';
 import { useStore, findApp, state } from '../store.js';

@@ -1,5 +1,6 @@
-// This module draws the processes of one application on one node, for the cluster map. The processes of a program share
-// a chip as long as they look the same, so a process in trouble never hides behind the others.
+// This module draws the processes of one application on one node, for the cluster map. A chip is a small label with a
+// name and a state. The processes of a program share a chip only if they have the same state, so a process in trouble
+// always stands out.
 import { html, Icon, processPath } from '../ui.js';
 import { pagePath } from '../router.js';
 import { copyAt, copyDisplayState, displayState, exclusiveJobNode, isFailed, isIdleJob, isMissing, isServing, isUp,
@@ -32,7 +33,7 @@ export const shownOn = (a, n) => a.processes.flatMap((p) => {
 function Chip({ a, n, members }) {
   const [{ p, word, kind, style: [icon, colour] }] = members;
   const isSingle = members.length === 1;
-  // The list's filter by node omits a process that has never run there.
+  // The list's filter by node would omit a process that has never run there, so the link then has no such filter.
   const node = members.every((m) => m.p.on.includes(n.id) || m.p.where === n.id) ? n.nick : '';
   const href = isSingle ? processPath(p.name, { node: n.nick })
     : pagePath(['processes'], { app: a.name, node, q: p.program });

@@ -93,8 +93,8 @@ function AppHead({ a, deployments, programs }) {
     <${Tallies} tallies=${shortfallsOf(a, programs)} /></div>`;
 }
 
-// UnusualApps lists the applications of which the cards of the nodes do not tell enough: those that are not ok, lack
-// processes, were rolled back, or are on no card.
+// UnusualApps lists the applications that the cards of the nodes do not describe well enough: those that are not ok,
+// lack processes, were rolled back, or are on no card.
 function UnusualApps({ rows, apps, deployments, programs }) {
   const unusual = apps.filter((a) => (healthOf(a.name) || 'ok') !== 'ok' || shortfallsOf(a, programs).length > 0
     || deployments.some((d) => d.name === a.name && d.rollout.state === 'back')

@@ -35,7 +35,7 @@ function Cards({ problems, deployments, first = maxShown }) {
 
 /** NoFailure describes a cluster whose list has no failure. @param {{ programs: Program[] }} props */
 function NoFailure({ programs }) {
-  // A replica without a node has no process that could be awaited, so the summary also follows the counts of the map.
+  // A replica without a node has no process, so awaitedNames misses it. The counts that the map shows include it.
   const incomplete = programs.map(tallyReplicas).filter((t) => t.running < t.desired)
     .map((t) => namespec(t.group, t.name));
   const names = [...new Set([...awaitedNames(), ...incomplete])].sort();
