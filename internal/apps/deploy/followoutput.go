@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/transit"
@@ -153,7 +154,8 @@ func (p *Part) collectOutput(
 		case errs[i] == nil:
 			next.Nodes[node] = responses[i].Next
 		case next.Ended && !errors.Is(errs[i], peercall.ErrTooOld): // Nodes with an older daemon store no output.
-			lines = []string{"[its output cannot be fetched: " + base.OneLine(errs[i].Error()) + "]"}
+			reason := base.OneLine(peerconn.Cause(errs[i]).Error())
+			lines = []string{"[its output cannot be fetched: " + reason + "]"}
 		default:
 			lines = nil // The next request tries again.
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
@@ -94,7 +95,7 @@ func (k *keptCopier) sendOffer(ctx context.Context, offer keptOffer) error {
 	receipts, failures := peercall.CallAll(ctx, d.peerClient, peers, keptPath, k.receiveOffer, offer)
 	for node, err := range failures {
 		if !errors.Is(err, peercall.ErrTooOld) { // An older daemon copies nothing, so a wait would be in vain.
-			receipts[node] = keptReceipt{Pending: versionNumbers(offer.Versions), Reason: err.Error()}
+			receipts[node] = keptReceipt{Pending: versionNumbers(offer.Versions), Reason: peerconn.WithoutNode(err).Error()}
 		}
 	}
 	for _, v := range offer.Versions {

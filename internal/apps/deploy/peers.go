@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/lib/secret"
@@ -151,7 +152,7 @@ func describeAbsence(err error) string {
 	if _, isRequestError := errors.AsType[*url.Error](err); isRequestError || errors.Is(err, context.DeadlineExceeded) {
 		return describeNoResponse(err)
 	}
-	return err.Error()
+	return peerconn.Cause(err).Error()
 }
 
 // describeNoResponse returns a clause about a failed call to a node. It omits the URL, which means nothing to users.
@@ -159,5 +160,5 @@ func describeNoResponse(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "it does not respond: the request has timed out"
 	}
-	return "it does not respond: " + secret.StripURL(err).Error()
+	return "it does not respond: " + secret.StripURL(peerconn.Cause(err)).Error()
 }

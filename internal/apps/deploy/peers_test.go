@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 )
 
 func TestOnlyChangesOfMembersAreFollowed(t *testing.T) {
@@ -42,6 +43,9 @@ func TestAbsenceIsDescribedWithoutURL(t *testing.T) {
 	} {
 		if got := describeAbsence(err); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+		if got := describeAbsence(&peerconn.RequestError{Node: "n3", Path: statusPath, Err: err}); got != want {
+			t.Errorf("for the error of a call, got %q, want %q", got, want)
 		}
 	}
 }

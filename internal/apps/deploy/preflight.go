@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/transit"
@@ -317,7 +318,8 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	v, err := peercall.Call(response, d.peerClient, master, beginPath, d.handleBegin, q)
 	switch {
 	case err != nil:
-		return v.Rollout, failedFault("the Master %s does not respond: %v; the roll-out may have begun", master, err)
+		return v.Rollout, failedFault("the Master %s does not respond: %v; the roll-out may have begun",
+			master, peerconn.WithoutNode(err))
 	case v.Fault != nil:
 		return v.Rollout, v.Fault
 	}

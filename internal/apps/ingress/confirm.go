@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
@@ -112,17 +112,8 @@ func (c *confirmer) awaitPeer(ctx context.Context, identifier string) {
 	}
 }
 
-func (c *confirmer) askPeer(ctx context.Context, identifier string) (applied appliedRoutes, err error) {
-	resp, err := c.deps.Cluster.Request(ctx, http.MethodGet, identifier, routesPath, nil)
-	if err != nil {
-		return applied, err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return applied, fmt.Errorf("get %s: %s", routesPath, resp.Status)
-	}
-	err = json.NewDecoder(io.LimitReader(resp.Body, maxAppliedBytes)).Decode(&applied)
-	return applied, err
+func (c *confirmer) askPeer(ctx context.Context, identifier string) (appliedRoutes, error) {
+	return peerconn.FetchJSON[appliedRoutes](ctx, c.deps.Cluster, identifier, routesPath, nil, maxAppliedBytes)
 }
 
 // ServeHTTP serves routesPath.

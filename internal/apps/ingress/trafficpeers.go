@@ -3,7 +3,6 @@ package ingress
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/ingress/route"
 	"github.com/supvisors/supvisors/internal/apps/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
@@ -100,21 +100,8 @@ func mayHaveIngress(v *cluster.View, peer *cluster.InstanceView) bool {
 	return isMember(v, peer) && len(peer.Ingress.PublicKey) > 0
 }
 
-func (t Traffic) askPeer(ctx context.Context, identifier string, q trafficQuery) (report trafficReport, err error) {
-	body, err := json.Marshal(q)
-	if err != nil {
-		return report, err
-	}
-	resp, err := t.deps.Cluster.Request(ctx, http.MethodPost, identifier, trafficPath, body)
-	if err != nil {
-		return report, err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return report, fmt.Errorf("post %s: %s", trafficPath, resp.Status)
-	}
-	err = json.NewDecoder(io.LimitReader(resp.Body, maxTrafficBytes)).Decode(&report)
-	return report, err
+func (t Traffic) askPeer(ctx context.Context, identifier string, q trafficQuery) (trafficReport, error) {
+	return peerconn.FetchJSON[trafficReport](ctx, t.deps.Cluster, identifier, trafficPath, q, maxTrafficBytes)
 }
 
 func (t Traffic) answer(ctx context.Context, q trafficQuery) trafficReport {

@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
@@ -33,7 +33,7 @@ var errEarlierRelease = errors.New("the node runs an earlier release")
 
 // A requester sends signed requests to other nodes.
 type requester interface {
-	Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error)
+	peerconn.Requester
 	// CheckPeer returns nil if a node responds, whether or not it counts as running.
 	CheckPeer(ctx context.Context, identifier string) error
 }
@@ -113,23 +113,11 @@ func (p *Part) ask(ctx context.Context, all nodes, nick string, q peerRequest) (
 	if nick == all.self {
 		return p.respond(q), nil
 	}
-	body, err := json.Marshal(q)
-	if err != nil {
-		return r, err
-	}
-	resp, err := p.peers.Request(ctx, http.MethodPost, all.find(nick).Identifier, peerPath, body)
-	if err != nil {
-		return r, err
-	}
-	defer resp.Body.Close()
-	switch resp.StatusCode {
-	case http.StatusOK:
-		err = json.NewDecoder(io.LimitReader(resp.Body, maxPeerBytes)).Decode(&r)
-		return r, err
-	case http.StatusNotFound:
+	r, err = peerconn.FetchJSON[report](ctx, p.peers, all.find(nick).Identifier, peerPath, q, maxPeerBytes)
+	if peerconn.HasStatus(err, http.StatusNotFound) {
 		return r, errEarlierRelease
 	}
-	return r, fmt.Errorf("ask %s: %s", nick, resp.Status)
+	return r, err
 }
 
 // takeTurn asks for the turn to send to a receiver. The first running node that responds decides. takeTurn retries

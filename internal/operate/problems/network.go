@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/rpc"
@@ -26,34 +27,20 @@ type clusterNetwork struct{ *clusternode.Cluster }
 func (c clusterNetwork) rulesSum() string { return c.Rules.Sum() }
 
 func (c clusterNetwork) send(ctx context.Context, identifier string, q request) (response, error) {
-	body, err := json.Marshal(q)
-	if err != nil {
-		return response{}, err
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
 		c.awaitLoss(ctx, identifier)
 		cancel()
 	}()
-	resp, err := c.Request(ctx, http.MethodPost, identifier, peerPath, body)
-	if err != nil {
-		return response{}, err
-	}
-	defer resp.Body.Close()
+	r, err := peerconn.FetchJSON[response](ctx, c, identifier, peerPath, q, maxMessageSize)
 	switch {
-	case resp.StatusCode == http.StatusNotFound && q.Topic == topicReport:
+	case peerconn.HasStatus(err, http.StatusNotFound) && q.Topic == topicReport:
 		return c.fetchLegacyRules(ctx, identifier)
-	case resp.StatusCode == http.StatusConflict:
+	case peerconn.HasStatus(err, http.StatusConflict):
 		return response{}, errNotMerger
-	case resp.StatusCode != http.StatusOK:
-		return response{}, &rpc.StatusError{Code: resp.StatusCode, Status: resp.Status}
 	}
-	var r response
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxMessageSize)).Decode(&r); err != nil {
-		return response{}, err
-	}
-	return r, nil
+	return r, err
 }
 
 // awaitLoss returns when a peer is no longer running, or when ctx ends.

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 )
 
 // maxResponseBytes limits the size of a response from another node.
@@ -43,23 +45,31 @@ func Handler[Q, A any](f func(context.Context, Q) A) http.Handler {
 	})
 }
 
-// Call sends q to an endpoint of a node and decodes the response. For the local node, it calls here directly.
+// Call sends q to an endpoint of a node and decodes the response. For the local node, it calls here directly. Every
+// error is a [*peerconn.RequestError].
 func Call[Q, A any](
 	ctx context.Context, c Client, node, path string, here func(context.Context, Q) A, q Q,
 ) (response A, err error) {
 	if c.IsSelf(node) {
 		return here(ctx, q), nil
 	}
+	if err := post(ctx, c, node, path, q, &response); err != nil {
+		return response, &peerconn.RequestError{Node: node, Path: path, Err: err}
+	}
+	return response, nil
+}
+
+func post(ctx context.Context, c Client, node, path string, q, response any) error {
 	body, err := json.Marshal(q)
 	if err != nil {
-		return response, err
+		return err
 	}
 	resp, err := c.RequestPeer(ctx, http.MethodPost, node, path, body)
 	if err != nil {
-		return response, err
+		return err
 	}
 	defer resp.Close()
-	return response, json.NewDecoder(io.LimitReader(resp, maxResponseBytes)).Decode(&response)
+	return json.NewDecoder(io.LimitReader(resp, maxResponseBytes)).Decode(response)
 }
 
 // CallAll calls several nodes concurrently. Each node appears either in the responses or in the errors.

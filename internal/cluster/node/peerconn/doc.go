@@ -7,4 +7,6 @@
 // signature covers.
 //
 // A response may take any time once its headers have arrived. [Pool.CancelRequests] ends that wait when the peer is lost.
+//
+// [FetchJSON] sends one request with JSON bodies, and a [RequestError] says which request to which node has failed.
 package peerconn
