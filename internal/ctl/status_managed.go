@@ -62,7 +62,7 @@ func (s *statusReport) withManaged(ctx context.Context, local []statusRow) ([]st
 	}
 	for name, l := range s.c.named {
 		s.managed[name] = true
-		nodes = append(append(nodes, l.Server), l.LogNodes()...)
+		nodes = append(append(nodes, l.Node), l.LogNodes()...)
 	}
 	current, answered, err := s.fetchCopies(ctx, slices.Compact(slices.Sorted(slices.Values(nodes))))
 	if err != nil {

@@ -80,7 +80,7 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 		return c.tailReplicas(ctx, in.modifier, name, channel)
 	}
 	l, _ := c.locations.Find(name)
-	if nodes := l.LogNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
+	if nodes := l.LogNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Node) {
 		c.advisef("the log of %s is on %s", name, nodes[0])
 		if in.modifier == "-f" {
 			return c.followOnNodes(ctx, "", name, channel, "no-prefix")

@@ -65,7 +65,7 @@ func TestStartWaitsForLocations(t *testing.T) {
 				}
 				switch method {
 				case "ops.locate":
-					*out.(*[]Location) = []Location{{Group: "shop", Name: "db", Server: "n1", Doubt: doubt}}
+					*out.(*[]Location) = []Location{{Group: "shop", Name: "db", Node: "n1", Doubt: doubt}}
 				case "supvisors.get_supvisors_state":
 					return rpc.Assign(out, rpc.Map{{Name: "fsm_statename", Value: state}})
 				}

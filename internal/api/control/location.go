@@ -7,60 +7,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // Location says where a managed process runs, as ops.locate reports it.
-type Location struct {
-	Group string `xmlrpc:"group"`
-	Name  string `xmlrpc:"name"`
-	// Server is the nick of the node that responded.
-	Server string `xmlrpc:"node"`
-	// Running holds the nicks of the nodes on which the process is running.
-	Running []string `xmlrpc:"running"`
-	// Last is the node that started the process most recently, or empty if that is unknown.
-	Last          string `xmlrpc:"last"`
-	StartSequence int    `xmlrpc:"start_sequence"`
-	// Doubt explains why Running may be incomplete. It is empty if Running is complete.
-	Doubt string `xmlrpc:"doubt"`
-	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
-	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
-	// IsRuled is true if the rules currently apply when a user starts the process. It is false while the application
-	// has a conflict, while the process is frozen, and without a Master.
-	IsRuled bool `xmlrpc:"ruled,omitempty"`
-	// Forbidden lists the nodes on which the rules forbid a start, or which lack the program. Only the nodes Server and
-	// Last are checked.
-	Forbidden []string `xmlrpc:"forbidden,omitempty"`
-	// Unprepared lists the nodes on which a start has to go through the cluster, because of a step that is tied to the
-	// host. It covers Server and the nodes that have run the process.
-	Unprepared []string `xmlrpc:"unprepared,omitempty"`
-	// StartsWithApplication is true if a start of the whole application includes the process. IsManualTask is true if
-	// even a restart of the application leaves the process alone.
-	StartsWithApplication bool `xmlrpc:"with_application,omitempty"`
-	IsManualTask          bool `xmlrpc:"manual_task,omitempty"`
-	// IsAtRest is true if the process is down although nothing is wrong with it or its application: it has finished,
-	// or it waits for a user or for its schedule.
-	IsAtRest bool `xmlrpc:"at_rest,omitempty"`
-	// IsJob is true if the process has a schedule.
-	IsJob bool `xmlrpc:"job,omitempty"`
-	// IsPending is true if the process is down, and the cluster starts it now or after a wait.
-	IsPending bool `xmlrpc:"pending,omitempty"`
-	// IsDesired is true if the process should run, and the cluster can record a user's stop at present.
-	IsDesired bool `xmlrpc:"desired,omitempty"`
-	// IsInterrupted is true if the process should run, but a restart is stopping it, or it has lost or lacks a node.
-	IsInterrupted bool `xmlrpc:"interrupted,omitempty"`
-	// IsStoppedByUser is true if a user has stopped the process or its application.
-	IsStoppedByUser bool `xmlrpc:"stopped_by_user,omitempty"`
-	// Unreached lists the nodes that were lost while they ran the process. The process may still run there.
-	Unreached []string `xmlrpc:"unreached,omitempty"`
-	// NoMajority explains why the responding node cannot get a lease for the process. It is set only for a required
-	// process whose failure halts the start sequence.
-	NoMajority string `xmlrpc:"no_majority,omitempty"`
-}
+type Location ops.ProcessLocation
 
 // IsRemote reports whether the process runs, but not on the server.
-func (l Location) IsRemote() bool { return len(l.Running) > 0 && !slices.Contains(l.Running, l.Server) }
+func (l Location) IsRemote() bool { return len(l.Running) > 0 && !slices.Contains(l.Running, l.Node) }
 
 // awaitsStart reports whether the process is down, and the cluster has already decided to start it.
 func (l Location) awaitsStart() bool { return l.IsPending && len(l.Running) == 0 }
@@ -72,7 +28,7 @@ func (l Location) LogNodes() []string {
 	if len(nodes) == 0 && l.Last != "" {
 		nodes = []string{l.Last}
 	}
-	if slices.Equal(nodes, []string{l.Server}) {
+	if slices.Equal(nodes, []string{l.Node}) {
 		return nil
 	}
 	return nodes

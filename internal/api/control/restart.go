@@ -73,7 +73,7 @@ func (o *operation) isLeftOut(a action, name string) bool {
 func (o *operation) selectsIdleCopy(names []string) bool {
 	for name, l := range o.locations {
 		isSelected := slices.ContainsFunc(names, func(word string) bool { return Selects(word, name) })
-		if isSelected && !slices.Contains(l.Running, l.Server) {
+		if isSelected && !slices.Contains(l.Running, l.Node) {
 			return true
 		}
 	}
@@ -95,7 +95,7 @@ func (o *operation) restartRolling(ctx context.Context, words []string) error {
 			if o.isKeptForUsers(name, true) {
 				continue
 			}
-			if isManaged && word == "all" && o.node == "" && !slices.Contains(l.Running, l.Server) {
+			if isManaged && word == "all" && o.node == "" && !slices.Contains(l.Running, l.Node) {
 				err = o.resumeIfJob(ctx, name) // "all" never includes processes on other nodes.
 			} else {
 				err = o.restartIfRunning(ctx, name, IsSelection(word))

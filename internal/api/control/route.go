@@ -37,7 +37,7 @@ func (r route) isPlain(node string) bool {
 func (o *operation) routeOf(a action, name string) route {
 	r := route{name: name, node: o.node}
 	l, isManaged := o.locations.Find(name)
-	here := cmp.Or(o.node, l.Server)
+	here := cmp.Or(o.node, l.Node)
 	nodes := strings.Join(l.Running, ", ")
 	movedTo := o.movedTo[process.ParseNamespec(name).String()]
 	isClusterWide := o.leavesNodeToRules(name)
@@ -101,7 +101,7 @@ func (o *operation) obeysRules(a action, l Location) bool {
 
 // applyRules returns the route of a start that obeys the rules. A restart keeps a running process on its node.
 func (r route) applyRules(l Location, isRestart bool) route {
-	node := cmp.Or(r.node, l.Server)
+	node := cmp.Or(r.node, l.Node)
 	switch {
 	case len(l.Running) > 0 && !isRestart:
 	case len(l.Running) == 0 && slices.Contains(l.Forbidden, node):
@@ -122,10 +122,10 @@ func (o *operation) announceRoute(a action, r route) {
 	case a.followsStop: // The stop half of the restart has already named the node.
 	case r.node != "":
 		o.advisef("%s runs on %s", r.name, r.node)
-	case a.startsProcess && !l.IsRuled && len(l.Running) == 0 && slices.Contains(l.Forbidden, l.Server):
-		o.notef("warning: the rules do not allow %s on %s, but they do not apply during a conflict", r.name, l.Server)
+	case a.startsProcess && !l.IsRuled && len(l.Running) == 0 && slices.Contains(l.Forbidden, l.Node):
+		o.notef("warning: the rules do not allow %s on %s, but they do not apply during a conflict", r.name, l.Node)
 	case len(l.Running) > 1:
-		o.advisef("%s runs on %s; this command acts only on %s", r.name, strings.Join(l.Running, ", "), l.Server)
+		o.advisef("%s runs on %s; this command acts only on %s", r.name, strings.Join(l.Running, ", "), l.Node)
 	}
 }
 

@@ -36,7 +36,7 @@ func TestStartObeysRules(t *testing.T) {
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			tt.where.Server = "n1"
+			tt.where.Node = "n1"
 			tt.where.IsRuled = !tt.inConflict
 			tt.want.name = "db"
 			o := &operation{node: tt.chosen, locations: Locations{"db": tt.where}}
@@ -85,7 +85,7 @@ func TestRouteOf(t *testing.T) {
 			where: Location{Running: []string{"n1"}}, movedTo: []string{"n3"}, refusal: "started on n3"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			tt.where.Server = "n1"
+			tt.where.Node = "n1"
 			o := &operation{node: tt.chosen, locations: Locations{"db": tt.where}}
 			o.movedTo = map[string][]string{"db": tt.movedTo}
 			got := o.routeOf(tt.action, "db:db")

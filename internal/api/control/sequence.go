@@ -79,7 +79,7 @@ func (o *operation) requestSequence(ctx context.Context, a action, word string, 
 	}
 	for _, r := range routes {
 		l, _ := o.locations.Find(r.name)
-		node := cmp.Or(r.node, l.Server)
+		node := cmp.Or(r.node, l.Node)
 		if r.viaMaster || a.verb == ops.Stop && !a.precedesStart {
 			node = ""
 		}
@@ -140,7 +140,7 @@ func (o *operation) startByRules(ctx context.Context, r route) (routeResult, err
 	l, _ := o.locations.Find(r.name)
 	request := ops.SequenceRequest{Verb: ops.Start, Names: []string{r.name}, IsSingle: true}
 	if !r.viaMaster {
-		request.Nodes = []string{cmp.Or(r.node, l.Server)}
+		request.Nodes = []string{cmp.Or(r.node, l.Node)}
 	}
 	var events []ops.Event
 	switch err := o.runner.Call(ctx, "", ops.SequenceMethod, &events, request); faultCode(err) {

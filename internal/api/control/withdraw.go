@@ -65,7 +65,7 @@ func (o *operation) selectWithdrawals(word string) []string {
 			return l.IsDesired
 		}
 		// The cluster stops every copy, so the command must not be meant for only one node or one copy.
-		isInReach := !o.isOnOneNode() || l.Running[0] == cmp.Or(o.node, l.Server)
+		isInReach := !o.isOnOneNode() || l.Running[0] == cmp.Or(o.node, l.Node)
 		return l.IsInterrupted && len(l.Running) == 1 && isInReach
 	}
 	return slices.DeleteFunc(selected, func(name string) bool { return !needsWithdrawal(name) })

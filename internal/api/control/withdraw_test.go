@@ -33,7 +33,7 @@ func TestSelectWithdrawals(t *testing.T) {
 		{name: "a stop that is rejected", word: "shop:db", where: Location{IsDesired: true, Doubt: "n2 is lost"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			tt.where.Group, tt.where.Name, tt.where.Server = "shop", "db", "n1"
+			tt.where.Group, tt.where.Name, tt.where.Node = "shop", "db", "n1"
 			o := &operation{node: tt.chosen, locations: Locations{"shop:db": tt.where}}
 			if got := o.selectWithdrawals(tt.word); slices.Contains(got, "shop:db") != tt.want {
 				t.Errorf("got %q, want a withdrawal: %v", got, tt.want)

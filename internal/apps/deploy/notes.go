@@ -23,9 +23,9 @@ func (d *driver) describeTrial(k subjectKind, r *rollout.Rollout, result supervi
 	subject := r.Subject
 	summary := progress.Summarize(
 		newAction(progress.Wrote, templates),
-		newAction(progress.Restarted, processNames(result.Restarted)),
-		newAction(progress.Started, processNames(result.Started)),
-		newAction(progress.Checked, processNames(result.Checked)),
+		newAction(progress.Restarted, process.Names(result.Restarted)),
+		newAction(progress.Started, process.Names(result.Started)),
+		newAction(progress.Checked, process.Names(result.Checked)),
 	)
 	if spares := r.SparesOn(d.deps.NodeName); len(spares) > 0 && len(result.Started) > 0 {
 		summary = summary.DisplayedAs(describeWithSpares(result, templates, spares))
@@ -47,7 +47,7 @@ func (d *driver) describeTrial(k subjectKind, r *rollout.Rollout, result supervi
 // describeWithSpares returns the summary of a trial for a terminal. It marks the spares, which the user has not
 // configured.
 func describeWithSpares(result supervisor.TrialResult, templates []string, spares []cluster.ReplicaChange) string {
-	started := processNames(result.Started)
+	started := process.Names(result.Started)
 	for _, change := range spares {
 		if i := slices.Index(result.Started, change.SpareName()); i >= 0 {
 			started[i] += " as a temporary spare"
@@ -55,7 +55,7 @@ func describeWithSpares(result supervisor.TrialResult, templates []string, spare
 	}
 	return progress.Summarize(
 		newAction(progress.Wrote, templates),
-		newAction(progress.Restarted, processNames(result.Restarted)),
+		newAction(progress.Restarted, process.Names(result.Restarted)),
 		newAction(progress.Started, started),
 	).Text
 }
@@ -157,15 +157,7 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 	return limitLines(lines)
 }
 
-func listProcesses(processes []process.Namespec) string { return listNames(processNames(processes)) }
-
-func processNames(processes []process.Namespec) []string {
-	names := make([]string, len(processes))
-	for i, ns := range processes {
-		names[i] = ns.String()
-	}
-	return names
-}
+func listProcesses(processes []process.Namespec) string { return listNames(process.Names(processes)) }
 
 // listNames joins the first maxListed names, and counts the others.
 func listNames(names []string) string {

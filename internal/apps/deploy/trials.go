@@ -278,7 +278,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	})
 	outcome.Notes = limitNotes(trial.requests.Describe(ctx, len(checked) > 0))
 	if len(checked) > 0 {
-		summary := progress.Summarize(newAction(progress.Checked, processNames(checked)))
+		summary := progress.Summarize(newAction(progress.Checked, process.Names(checked)))
 		warnings := progress.Messages(d.warnAboutChecks(ctx, checked)...)
 		pageNotes := limitNotes(trial.pages.Describe(ctx, checked))
 		outcome.Notes = slices.Concat([]progress.Note{summary}, outcome.Notes, pageNotes, warnings)

@@ -76,7 +76,7 @@ func locateAll(ctx context.Context, call control.CallFunc, server string) (list 
 	}
 	err = call(ctx, "", "supvisors.get_all_process_info", &infos)
 	for _, info := range infos {
-		l := control.Location{Group: info.Group, Name: info.Name, Server: server}
+		l := control.Location{Group: info.Group, Name: info.Name, Node: server}
 		for _, identifier := range info.Identifiers {
 			l.Running = append(l.Running, nicks[identifier])
 		}
@@ -94,7 +94,7 @@ func locateOnServer(ctx context.Context, call control.CallFunc, server, doubt st
 	}
 	err = call(ctx, "", "supervisor.getAllProcessInfo", &infos)
 	for _, info := range infos {
-		l := control.Location{Group: info.Group, Name: info.Name, Server: server, Doubt: doubt}
+		l := control.Location{Group: info.Group, Name: info.Name, Node: server, Doubt: doubt}
 		if !process.State(info.State).IsStopped() {
 			l.Running = []string{server}
 		}
