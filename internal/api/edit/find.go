@@ -34,7 +34,7 @@ func (e *Editor) sources() (all []source) {
 	add := func(set string, paths ...string) {
 		for _, path := range paths {
 			if !seen[path] {
-				all = append(all, source{path, set})
+				all = append(all, source{path: path, set: set})
 				seen[path] = true
 			}
 		}

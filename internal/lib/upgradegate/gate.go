@@ -1,4 +1,3 @@
-// Package upgradegate lets requests delay an upgrade in place that would otherwise cut them off.
 package upgradegate
 
 import (

@@ -86,7 +86,7 @@ func runToEnd(ctx context.Context, spawner Spawner, cmd Command, grace time.Dura
 			case kill != nil:
 				return ctx.Err()
 			case status != 0:
-				return &StatusError{status}
+				return &StatusError{Status: status}
 			}
 			return nil
 		case <-cancelled:

@@ -1,4 +1,3 @@
-// Package slowtest keeps tests that take several seconds out of "make test".
 package slowtest
 
 import "testing"

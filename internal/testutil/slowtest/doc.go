@@ -1,0 +1,2 @@
+// Package slowtest keeps tests that take several seconds out of "make test".
+package slowtest
