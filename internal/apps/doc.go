@@ -1,4 +1,4 @@
-// Package apps has no code. Its subfolders are the extension that ships versions to the nodes, and serves apps.
+// Package apps is the extension that ships versions to the nodes, and serves apps.
 //
 // Package rollout decides how a new version of a set of configuration files or of an app reaches the nodes, and package
 // deploy carries that out, with archive and appdir for the files. Package ingress serves the domains of apps, package

@@ -1,3 +1,2 @@
-// Package testutil has no code. Its subfolders are helpers that the tests of several packages share. The product does
-// not import them.
+// Package testutil groups the helpers that the tests of several packages share. The product does not import them.
 package testutil
