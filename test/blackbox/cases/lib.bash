@@ -18,7 +18,11 @@ finish() {
 	done
 	# shellcheck disable=SC2046 # Each pid is an argument.
 	kill -9 $(jobs -p)
-	wait
+	# "wait" has no timeout, and would also wait for process substitutions. One surviving process would hang the case.
+	for _ in {1..250}; do
+		[ -n "$(jobs -pr)" ] || break
+		sleep 0.02
+	done
 	rm -rf "$d"
 }
 trap finish EXIT
