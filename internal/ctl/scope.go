@@ -12,19 +12,19 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/client"
 )
 
-// scope says which nodes a command concerns if the client uses a context. The server is then an arbitrary node, so no
-// result may depend on it.
-type scope int
+// nodeScope says which nodes a command concerns if the client uses a context. The server is then an arbitrary node, so
+// no result may depend on it.
+type nodeScope int
 
 const (
-	scopeCluster  scope = iota // Any node answers for the whole cluster.
-	scopeClient                // The command needs no daemon.
-	scopeAllNodes              // The command reads from every node.
-	scopeProcess               // The command goes to the nodes of the named processes.
-	scopeDaemon                // The user must choose the nodes.
+	scopeCluster  nodeScope = iota // Any node answers for the whole cluster.
+	scopeClient                    // The command needs no daemon.
+	scopeAllNodes                  // The command reads from every node.
+	scopeProcess                   // The command goes to the nodes of the named processes.
+	scopeDaemon                    // The user must choose the nodes.
 )
 
-func (cmd *command) defaultScope() scope {
+func (cmd *command) defaultScope() nodeScope {
 	switch cmd.name {
 	case "login", "logout", "context", "help", "passwd", "completion", "open", "quit", "exit", "EOF", "init",
 		"mcp", "token", "secret": // These three dispatch further commands.
@@ -42,7 +42,7 @@ func (cmd *command) defaultScope() scope {
 	return scopeCluster
 }
 
-func (in *invocation) scope() scope {
+func (in *invocation) scope() nodeScope {
 	switch {
 	case in.name == "version" && in.isSet("client"):
 		return scopeClient

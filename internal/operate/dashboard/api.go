@@ -71,7 +71,7 @@ func (d *Dashboard) requestedNode(w http.ResponseWriter, q url.Values) (string, 
 }
 
 func (d *Dashboard) serveSnapshot(w http.ResponseWriter, r *http.Request) {
-	writeJSON(w, http.StatusOK, scopeOf(r).filterSnapshot(d.Snapshot()))
+	writeJSON(w, http.StatusOK, accessFilterOf(r).filterSnapshot(d.Snapshot()))
 }
 
 func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
@@ -84,7 +84,7 @@ func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
 	d.mu.Unlock()
 	writeJSON(w, http.StatusOK, struct {
 		Sequences []Sequence `json:"sequences"`
-	}{filter(scopeOf(r), found, scopeOf(r).filterSequence)})
+	}{filter(accessFilterOf(r), found, accessFilterOf(r).filterSequence)})
 }
 
 // decision is the effective value of a rule and the source of that value.
@@ -155,7 +155,7 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 		files, problems = d.cfg.RulesRead()
 	}
 	problems = append(slices.Clip(problems), d.cfg.Rules().Unused(configured)...)
-	if userScope := scopeOf(r); !userScope.isUnrestricted() {
+	if userScope := accessFilterOf(r); !userScope.isUnrestricted() {
 		files = nil
 		problems = nil
 		programs = filter(userScope, programs, func(p *ruledProcess) bool { return userScope.MayAccess(p.Process) })

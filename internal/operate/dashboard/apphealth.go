@@ -72,7 +72,7 @@ func (d *Dashboard) watchReplicas() (changed <-chan *cluster.View, stop func()) 
 }
 
 // filterHealth returns the health of each app in which the user may access every program.
-func (o scope) filterHealth(all HealthByApp) HealthByApp {
+func (o accessFilter) filterHealth(all HealthByApp) HealthByApp {
 	kept := maps.Clone(all)
 	maps.DeleteFunc(kept, func(name string, _ doctor.AppHealth) bool { return !o.MayAccessAll(name) })
 	return kept

@@ -107,15 +107,15 @@ func requirePermission(pattern string, h http.HandlerFunc) http.HandlerFunc {
 // program exists.
 const outOfScopeText = "FORBIDDEN: this user has access to only some programs"
 
-// scope filters API documents down to the processes that a user may access.
-type scope struct{ caller.Caller }
+// accessFilter narrows API documents down to the processes that a user may access.
+type accessFilter struct{ caller.Caller }
 
-func scopeOf(r *http.Request) scope { return scope{caller.From(r.Context())} }
+func accessFilterOf(r *http.Request) accessFilter { return accessFilter{caller.From(r.Context())} }
 
-func (o scope) isUnrestricted() bool { return o.Programs == "" }
+func (o accessFilter) isUnrestricted() bool { return o.Programs == "" }
 
 // filter returns the elements for which keep returns true. For an unrestricted user it returns list unchanged.
-func filter[T any](o scope, list []T, keep func(*T) bool) []T {
+func filter[T any](o accessFilter, list []T, keep func(*T) bool) []T {
 	if o.isUnrestricted() {
 		return list
 	}
@@ -128,7 +128,7 @@ func filter[T any](o scope, list []T, keep func(*T) bool) []T {
 	return kept
 }
 
-func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
+func (o accessFilter) filterSnapshot(s *Snapshot) *Snapshot {
 	if s != nil && !o.isUnrestricted() {
 		s.Nodes, s.Applications = filter(o, s.Nodes, o.filterNode), filter(o, s.Applications, o.filterApplication)
 		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
@@ -142,7 +142,7 @@ func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
 	return s
 }
 
-func (o scope) filterNode(n *Node) bool {
+func (o accessFilter) filterNode(n *Node) bool {
 	n.Held = filter(o, n.Held, func(name *string) bool { return o.MayAccess(*name) })
 	n.Locks = filter(o, n.Locks, func(name *string) bool { return o.MayAccessAll(*name) })
 	return true
@@ -150,7 +150,7 @@ func (o scope) filterNode(n *Node) bool {
 
 // filterApplication removes the processes that the user may not access, and reports whether any remain. It also
 // clears the application-wide status unless the user may access the whole application.
-func (o scope) filterApplication(a *Application) bool {
+func (o accessFilter) filterApplication(a *Application) bool {
 	if !o.MayAccessAll(a.Name) {
 		a.Verdict = ""
 		a.Formula = ""
@@ -160,7 +160,7 @@ func (o scope) filterApplication(a *Application) bool {
 	return len(a.Processes) > 0
 }
 
-func (o scope) allowsEvent(m *Moment) bool {
+func (o accessFilter) allowsEvent(m *Moment) bool {
 	switch {
 	case m.Process != "":
 		return o.MayAccess(m.Process)
@@ -171,13 +171,13 @@ func (o scope) allowsEvent(m *Moment) bool {
 }
 
 // allowsJob reports whether the user requested the job or may access its target.
-func (o scope) allowsJob(j *Job) bool {
+func (o accessFilter) allowsJob(j *Job) bool {
 	return j.User == nameOf(o.Caller) || o.allowsRequest(j.JobRequest) && j.Target != ""
 }
 
 // allowsRequest reports whether the user may access the target of r. An action without a target applies only to
 // the user's own programs.
-func (o scope) allowsRequest(r JobRequest) bool {
+func (o accessFilter) allowsRequest(r JobRequest) bool {
 	if o.isUnrestricted() {
 		return true
 	}
@@ -192,16 +192,16 @@ func (o scope) allowsRequest(r JobRequest) bool {
 	return appOf(r) != "" && o.MayAccessAll(appOf(r))
 }
 
-func (o scope) filterSequence(s *Sequence) bool {
+func (o accessFilter) filterSequence(s *Sequence) bool {
 	s.Steps = filter(o, s.Steps, func(one *Step) bool { return o.MayAccess(one.Process) })
 	return len(s.Steps) > 0
 }
 
-func (o scope) allowsPlacement(p *Place) bool { return o.MayAccess(p.Process) }
+func (o accessFilter) allowsPlacement(p *Place) bool { return o.MayAccess(p.Process) }
 
 // filterMessage returns a stream event reduced to what the user may see. It returns false if the event must not
 // be sent at all.
-func (o scope) filterMessage(m message) (message, bool) {
+func (o accessFilter) filterMessage(m message) (message, bool) {
 	if o.isUnrestricted() && !m.hasProblems {
 		return m, true
 	}
@@ -252,6 +252,6 @@ func filterDocument[T any](m message, keep func(*T) bool) (message, bool) {
 }
 
 // allowsLogs reports whether the user may follow all of the logs.
-func (o scope) allowsLogs(logs []LogWatch) bool {
+func (o accessFilter) allowsLogs(logs []LogWatch) bool {
 	return !slices.ContainsFunc(logs, func(l LogWatch) bool { return !mayReadLog(o.Caller, l.Process, l.Channel) })
 }

@@ -69,7 +69,7 @@ func uptime(v *cluster.View, p *cluster.ProcessView, identifier string, at time.
 }
 
 func (d *Dashboard) servePreviews(w http.ResponseWriter, r *http.Request) {
-	userScope := scopeOf(r)
+	userScope := accessFilterOf(r)
 	writeJSON(w, http.StatusOK, struct {
 		Previews []Preview `json:"previews"`
 	}{filter(userScope, previews(d.current(), time.Now()),

@@ -24,7 +24,7 @@ func countPrograms(scheduler *cluster.View) CountByProgram {
 }
 
 // filterCounts returns the counts of the programs whose problems the user may see.
-func (o scope) filterCounts(all CountByProgram) CountByProgram {
+func (o accessFilter) filterCounts(all CountByProgram) CountByProgram {
 	kept := maps.Clone(all)
 	maps.DeleteFunc(kept, func(name string, _ doctor.ReplicaCount) bool {
 		subject := doctor.Problem{Name: name, App: process.ParseNamespec(name).Group}

@@ -355,7 +355,7 @@ func runningPlacements(list []*cluster.ProcessView, node string) (places []Place
 // serveForecast responds with the combined forecast of several actions, including the nodes that the rules
 // would choose now.
 func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
-	userScope := scopeOf(r)
+	userScope := accessFilterOf(r)
 	var requests []JobRequest
 	if !readJSON(w, r, &requests) {
 		return

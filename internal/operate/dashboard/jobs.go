@@ -71,7 +71,7 @@ func (j *jobs) list() []Job {
 func (d *Dashboard) serveJobs(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, struct {
 		Jobs []Job `json:"jobs"`
-	}{filter(scopeOf(r), d.jobs.list(), scopeOf(r).allowsJob)})
+	}{filter(accessFilterOf(r), d.jobs.list(), accessFilterOf(r).allowsJob)})
 }
 
 // serveNewJob starts a job and responds without waiting for it to finish.
@@ -84,7 +84,7 @@ func (d *Dashboard) serveNewJob(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusForbidden, fault.Text)
 		return
 	}
-	if !scopeOf(r).allowsRequest(request) {
+	if !accessFilterOf(r).allowsRequest(request) {
 		writeError(w, http.StatusForbidden, outOfScopeText)
 		return
 	}

@@ -22,7 +22,7 @@ func TestLossFollowsProcess(t *testing.T) {
 	l.step(cluster.PeerLeft{Identifier: "n2", Reason: "it is silent"})
 	want("the-n2 is lost; its process is down (loose)", false)
 
-	restricted := scope{caller.Caller{Programs: "other"}}
+	restricted := accessFilter{caller.Caller{Programs: "other"}}
 	state := l.cluster(l.current())
 	if got := restricted.filterSnapshot(&Snapshot{Cluster: *state}).Cluster.Loss; got != nil {
 		t.Errorf("the snapshot of a restricted user has %+v", got)

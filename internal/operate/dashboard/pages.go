@@ -202,14 +202,14 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 		Theme:    d.cfg.Theme,
 		Path:     parts[0],
 		Self:     strings.TrimPrefix(r.URL.RequestURI(), "/"),
-		All:      scopeOf(r).filterSnapshot(d.Snapshot()),
+		All:      accessFilterOf(r).filterSnapshot(d.Snapshot()),
 		Modules:  filesOf(".js"),
 		Styles:   filesOf(".css"),
 		ReadOnly: rpc.Permit(r.Context(), rpc.Act) != nil,
 	}
 	p.User, p.May = describeUser(r)
-	p.Confined = p.User != "" && !scopeOf(r).isUnrestricted()
-	p.Anonymous = scopeOf(r).Anonymous
+	p.Confined = p.User != "" && !accessFilterOf(r).isUnrestricted()
+	p.Anonymous = accessFilterOf(r).Anonymous
 	p.IsTLS = r.TLS != nil
 	status := http.StatusOK
 	switch {

@@ -111,7 +111,7 @@ func newProblemRow(p doctor.Problem) ProblemRow {
 
 // filterProblems reduces a list to what the user may see, without changing its shared slices. A node whose own problem
 // is withheld becomes unknown.
-func (o scope) filterProblems(l *ProblemList) {
+func (o accessFilter) filterProblems(l *ProblemList) {
 	kept := []ProblemRow{}
 	for _, p := range l.Items {
 		subject := doctor.Problem{Name: p.Name, App: p.App}

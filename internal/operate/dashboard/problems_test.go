@@ -50,7 +50,7 @@ func TestLimitedUserSeesOwnProblems(t *testing.T) {
 	l := newLab(t, "", "shop:db", "loose")
 	l.process("n2", "shop:db", process.Fatal)
 	l.process("n2", "loose", process.Fatal)
-	limited := scope{caller.Caller{Programs: "shop:*"}}
+	limited := accessFilter{caller.Caller{Programs: "shop:*"}}
 	if got := limited.filterSnapshot(l.Snapshot()).Problems.Items; len(got) != 1 || got[0].Name != "shop:db" {
 		t.Errorf("got %+v, want only the problem of shop:db", got)
 	}
@@ -69,7 +69,7 @@ func TestStreamWithholdsProblemsOfNodeWithLogin(t *testing.T) {
 	s.addClient(t.Context())
 	s.publish("change", Change{Problems: &problems})
 	for isAnonymous, want := range map[bool]int{true: 0, false: 2} {
-		m, _ := scope{caller.Caller{Anonymous: isAnonymous}}.filterMessage(s.ring[0])
+		m, _ := accessFilter{caller.Caller{Anonymous: isAnonymous}}.filterMessage(s.ring[0])
 		got := string(m.data)
 		if strings.Count(got, "private") != want || strings.Contains(got, `"unknown":["n2"]`) != isAnonymous {
 			t.Errorf("anonymous %v: got %s", isAnonymous, got)

@@ -17,7 +17,7 @@ type ReleaseSection struct {
 // serveReleases responds with the release sections of this node that restart a process of the user.
 func (d *Dashboard) serveReleases(w http.ResponseWriter, r *http.Request) {
 	sections := []ReleaseSection{}
-	user := scopeOf(r)
+	user := accessFilterOf(r)
 	for _, release := range d.cfg.Supervisor.Loaded().Releases {
 		section := ReleaseSection{Name: release.Name, NeedsAdmin: release.User == "" && os.Geteuid() == 0}
 		for _, app := range d.current().Applications {

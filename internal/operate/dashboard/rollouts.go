@@ -21,7 +21,7 @@ type Rollouts interface {
 
 // followRollouts sends a client the latest roll-out of each set, app and release that its user may see, and then
 // every update, until ctx is done.
-func (d *Dashboard) followRollouts(ctx context.Context, user scope, to chan<- message) {
+func (d *Dashboard) followRollouts(ctx context.Context, user accessFilter, to chan<- message) {
 	announced := map[string]int{} // the serial of the last roll-out for which announceOutput ran, by name
 	d.cfg.Rollouts.Watch(ctx, func(r ops.Rollout) {
 		if !user.isUnrestricted() && (r.Set != 0 || !d.hasRelease(ctx, r.Name)) {

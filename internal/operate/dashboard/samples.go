@@ -48,7 +48,7 @@ func (d *Dashboard) serveStats(w http.ResponseWriter, r *http.Request) {
 	default:
 		all = d.localSamples(q.Get("process"), q.Get("latest") != "")
 	}
-	reader := scopeOf(r)
+	reader := accessFilterOf(r)
 	for _, s := range all.Samples {
 		maps.DeleteFunc(s.Processes, func(name string, _ [2]Cell) bool { return !reader.MayAccess(name) })
 	}

@@ -34,7 +34,7 @@ func (d *Dashboard) serveSignOut(w http.ResponseWriter, r *http.Request) {
 // describeUser returns the name of the logged-in user and a description of the user's role and programs. Both
 // are empty for an anonymous user.
 func describeUser(r *http.Request) (name, may string) {
-	user := scopeOf(r)
+	user := accessFilterOf(r)
 	if r.Header.Get("Authorization") == "" || user.User == "" {
 		return "", ""
 	}

@@ -234,7 +234,7 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no") // disable buffering in reverse proxies
-	out := &sender{w: w, rc: http.NewResponseController(w), scope: scopeOf(r)}
+	out := &sender{w: w, rc: http.NewResponseController(w), accessFilter: accessFilterOf(r)}
 	out.rc.SetReadDeadline(time.Time{}) // fails only if deadlines are not supported
 	// A browser that reconnects automatically sends the last event ID in a header. A page that reopens its
 	// stream sends the ID in the query.
@@ -242,7 +242,7 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	out.raw("retry: 2000\n\n")
 	out.event(d.stream.epoch, from-1, hello)
 	if d.cfg.Rollouts != nil {
-		go d.followRollouts(r.Context(), out.scope, c.side)
+		go d.followRollouts(r.Context(), out.accessFilter, c.side)
 	}
 	problemsChanged, stopWatching := d.watchProblems()
 	defer stopWatching()
@@ -296,7 +296,7 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	} else {
 		// Read the head before the snapshot, so that a concurrent job update is sent twice rather than lost.
 		from = d.stream.head()
-		all = scope{caller.From(c.ctx)}.filterSnapshot(d.snapshot())
+		all = accessFilter{caller.From(c.ctx)}.filterSnapshot(d.snapshot())
 	}
 	return from, message{
 		event: "hello",
@@ -309,10 +309,10 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 
 // sender writes events to one client, until the first error.
 type sender struct {
-	w     http.ResponseWriter
-	rc    *http.ResponseController
-	scope scope
-	err   error
+	w            http.ResponseWriter
+	rc           *http.ResponseController
+	accessFilter accessFilter
+	err          error
 }
 
 func (s *sender) raw(text string) {
@@ -324,7 +324,7 @@ func (s *sender) raw(text string) {
 
 // event writes a message if the user may see it. The message gets an event ID unless epoch is empty.
 func (s *sender) event(epoch string, n uint64, m message) {
-	m, concerns := s.scope.filterMessage(m)
+	m, concerns := s.accessFilter.filterMessage(m)
 	if !concerns {
 		return
 	}
@@ -358,7 +358,7 @@ func (d *Dashboard) serveWatching(w http.ResponseWriter, r *http.Request) {
 			"close one first", maxLogs))
 		return
 	}
-	if !scopeOf(r).allowsLogs(want.Logs) {
+	if !accessFilterOf(r).allowsLogs(want.Logs) {
 		writeError(w, http.StatusForbidden, outOfScopeText)
 		return
 	}
