@@ -55,7 +55,8 @@ func (a *application) services() []*proc {
 // hasFailed reports whether the process is FATAL, is UNKNOWN or has exited unexpectedly.
 func (p *proc) hasFailed() bool {
 	s := p.displayState()
-	return s == process.Fatal || s == process.Unknown || s == process.Exited && !p.expected
+	hasExitedUnexpectedly := s == process.Exited && !p.expected
+	return s == process.Fatal || s == process.Unknown || hasExitedUnexpectedly
 }
 
 // isMinorFailure reports whether a managed process has failed. ApplicationView.addFailureOf covers the replicas.

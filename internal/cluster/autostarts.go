@@ -134,7 +134,7 @@ func (c *Core) resumeDeferred() {
 		return
 	}
 	var resumed []string
-	for _, v := range c.decide() {
+	for _, v := range c.judgeTickets() {
 		name := v.Process.Name.Group
 		if v.Act != plan.Start || v.Process.Want != plan.WantDeferred || !slices.Contains(free, name) {
 			continue

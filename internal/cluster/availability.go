@@ -158,7 +158,10 @@ func (c *Core) drainNodes() {
 		}
 		for _, p := range app.unreplicated() {
 			from := slices.DeleteFunc(p.upNodes(), func(n *node) bool {
-				return n.availability != Draining || n.keepsUnmovable && (p.isManualTask() || !c.isMovable(p))
+				if n.availability != Draining {
+					return true
+				}
+				return n.keepsUnmovable && (p.isManualTask() || !c.isMovable(p))
 			})
 			if len(from) == 0 || p.frozen != nil {
 				continue

@@ -120,9 +120,12 @@ func (c *Core) stopSurplusCopies(p *proc) {
 // conciliationPause. Old conflicts that only the user can resolve do not trigger it.
 func (c *Core) conciliateAgain() {
 	again := func(p *proc) bool {
-		return !slices.Contains(c.conciliated, p) ||
-			c.now.Sub(c.conciliatedAt) >= conciliationPause &&
-				(c.cfg.Conciliation != rules.ConciliationUser || len(c.surplusCopies(p)) > 0)
+		if !slices.Contains(c.conciliated, p) {
+			return true
+		}
+		isPauseOver := c.now.Sub(c.conciliatedAt) >= conciliationPause
+		isAutomatic := c.cfg.Conciliation != rules.ConciliationUser
+		return isPauseOver && (isAutomatic || len(c.surplusCopies(p)) > 0)
 	}
 	if slices.ContainsFunc(c.conflicts(), again) {
 		c.conciliateAll()
@@ -133,5 +136,7 @@ func (c *Core) conciliateAgain() {
 // restarts by the node count as part of the original start. A failover also increments Restarts, but is a new
 // start by the cluster.
 func (p *ProcessInfo) isSameStart(before *ProcessInfo) bool {
-	return !before.State.IsStopped() || !p.State.IsRunning() || p.Restarts > 0 && !p.ByCluster
+	hasStarted := before.State.IsStopped() && p.State.IsRunning()
+	isAutomaticRestart := p.Restarts > 0 && !p.ByCluster
+	return !hasStarted || isAutomaticRestart
 }

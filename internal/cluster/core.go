@@ -170,7 +170,7 @@ type Core struct {
 	assignments map[process.Namespec]NodeAssignment
 	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
 	// modified.
-	rollingOut scope
+	rollingOut processSet
 	// participants comes from the last LocalRollouts event. Clones of the Core share it, so it is never modified.
 	participants    map[string][]string
 	missingRequests []*missingRequest
@@ -366,7 +366,7 @@ func (c *Core) apply(ev Event) {
 	case SettingsSaved:
 		c.settings.handleSaved(ev)
 	case LocalRollouts:
-		c.rollingOut = parseScope(ev.Scope)
+		c.rollingOut = parseProcessSet(ev.Scope)
 		c.participants = ev.Participants
 	case LocalVoters:
 		c.leaseVoters = ev.Nicks

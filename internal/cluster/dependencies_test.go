@@ -23,7 +23,7 @@ func (l *lab) tell(namespec string, change func(*ProcessInfo)) {
 func (l *lab) wantDeadline(want time.Duration) {
 	l.t.Helper()
 	at, ok := l.c.Deadline()
-	if got := at.Sub(l.now); ok != (want > 0) || ok && got != want {
+	if got := at.Sub(l.now); ok != (want > 0) || (ok && got != want) {
 		l.t.Fatalf("deadline in %s (%v), want %s", got, ok, want)
 	}
 }

@@ -51,7 +51,7 @@ func (c *Core) findStopRecord(p *proc) Record {
 // isStarted reports whether the start sequence of an application should run, apart from records of single processes.
 func (c *Core) isStarted(app *application) bool {
 	intent := c.records.byName[app.placeholder.ns].Intent
-	return intent == IntentRun || intent == "" && app.rules.StartSequence > 0
+	return intent == IntentRun || (intent == "" && app.rules.StartSequence > 0)
 }
 
 // isStoppedAsWhole reports whether users have stopped everything of an application that should otherwise run.
@@ -179,10 +179,11 @@ func (c *Core) recordRunDetails(p *proc, info *ProcessInfo) {
 
 // isUserStop reports whether a user has stopped the process on its node.
 func (p *ProcessInfo) isUserStop() bool {
-	if p.State != process.Stopping && p.State != process.Stopped || p.WillRestart || p.EndsWithNode {
+	isStop := p.State == process.Stopping || p.State == process.Stopped
+	if !isStop || p.WillRestart || p.EndsWithNode {
 		return false
 	}
-	return p.Origin == OriginUser || p.Origin == OriginUnknown && p.By != ""
+	return p.Origin == OriginUser || (p.Origin == OriginUnknown && p.By != "")
 }
 
 // hasPendingStart reports whether any node is about to start the process. A stop of such a process is the first

@@ -120,7 +120,7 @@ func (c *Core) recordFact(f Fact) {
 func (c *Core) dropFacts() {
 	old := 0
 	for kept := len(c.facts); kept > minFacts; kept-- {
-		if age := c.now.Sub(c.facts[old].At); age < tickPeriod || age <= factRetention && kept <= maxFacts {
+		if age := c.now.Sub(c.facts[old].At); age < tickPeriod || (age <= factRetention && kept <= maxFacts) {
 			break
 		}
 		old++
@@ -133,7 +133,9 @@ func (c *Core) dropFacts() {
 // recordProcess records a change in the status of a process on a node. A new process in the state STOPPED is
 // not recorded.
 func (c *Core) recordProcess(p *proc, n *node, was, is *ProcessInfo) {
-	if was == nil && is.State == process.Stopped || was != nil && is != nil && *was == *is {
+	isNewAndStopped := was == nil && is.State == process.Stopped
+	isUnchanged := was != nil && is != nil && *was == *is
+	if isNewAndStopped || isUnchanged {
 		return
 	}
 	c.recordFact(Fact{Kind: ProcessChanged, Node: n.id, State: n.state, Process: p.ns, Was: was, Is: is})

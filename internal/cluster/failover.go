@@ -208,7 +208,7 @@ func (v *View) explainFailover(p *ProcessView) string {
 			return ""
 		}
 	}
-	if !hasFailure || isChecking && !hasCheckFailure {
+	if !hasFailure || (isChecking && !hasCheckFailure) {
 		return ""
 	}
 	text := "it has failed on every node that may run it (" + strings.Join(reasons, "; ") + ")"

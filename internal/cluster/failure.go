@@ -60,7 +60,7 @@ func (h *failureHandler) addRestart(app *application) {
 }
 
 func (h *failureHandler) addProcess(p *proc) {
-	if slices.Contains(h.stop, p.app) || slices.Contains(h.restart, p.app) && p.rules.StartSequence > 0 {
+	if slices.Contains(h.stop, p.app) || (slices.Contains(h.restart, p.app) && p.rules.StartSequence > 0) {
 		return
 	}
 	h.processes = appendNew(h.processes, p)

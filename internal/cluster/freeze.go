@@ -136,7 +136,7 @@ func (f *freezer) review() {
 	}
 	for _, r := range all {
 		p := f.core.find(r.Namespec)
-		if p.frozen == nil || r.Ran && !p.frozen.Ran {
+		if p.frozen == nil || (r.Ran && !p.frozen.Ran) {
 			p.frozen = &r
 		}
 	}

@@ -46,7 +46,7 @@ func (f *freezer) frozenIfPartitioned() (list []Frozen) {
 			}
 			isUp := len(p.upNodes()) > 0
 			for _, n := range f.nodes {
-				if n == f.self || !n.state.isActive() && n.silentEpoch == "" {
+				if n == f.self || (!n.state.isActive() && n.silentEpoch == "") {
 					continue
 				}
 				if r, mayRun := f.frozenBy(p, n); mayRun && (r.Ran || !isUp) {

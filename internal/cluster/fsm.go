@@ -43,7 +43,7 @@ func (c *Core) runStateMachine() {
 func (c *Core) enterState(to State) {
 	from := c.state()
 	c.self.modes.State = to
-	c.self.modes.HasOperated = to == Operation || c.self.modes.HasOperated && to.isWorking()
+	c.self.modes.HasOperated = to == Operation || (c.self.modes.HasOperated && to.isWorking())
 	c.log(Warn, "Supvisors is in state %s", to)
 	switch to {
 	case Off:
@@ -208,8 +208,9 @@ func (c *Core) hasEstablishedCluster() bool {
 	hasWaitedOneTick := c.now.Sub(c.start) >= tickPeriod
 	return c.election.isStable() && slices.ContainsFunc(c.runningNodes(), func(n *node) bool {
 		m := c.byID[n.modes.Master]
-		return n != c.self && m != nil && (m != c.self || hasWaitedOneTick) && m.state == InstanceRunning &&
-			n.modes.State.isWorking()
+		hasRunningMaster := m != nil && m.state == InstanceRunning
+		mayTrustMaster := m != c.self || hasWaitedOneTick
+		return n != c.self && hasRunningMaster && mayTrustMaster && n.modes.State.isWorking()
 	})
 }
 
@@ -248,7 +249,7 @@ func (c *Core) applyFailureStrategy(gone []*node) (State, bool) {
 
 // nextElection stays in ELECTION until the electors agree on the topology and have declared the same Master.
 func (c *Core) nextElection() State {
-	if !c.election.isStable() || !c.election.isMasterAgreed() && c.election.mustDefer() {
+	if !c.election.isStable() || (!c.election.isMasterAgreed() && c.election.mustDefer()) {
 		return Election
 	}
 	if !c.election.isMasterAgreed() {
@@ -260,7 +261,7 @@ func (c *Core) nextElection() State {
 	if c.isMaster() {
 		return Distribution
 	}
-	if s := c.masterState(); s > Election && s.isWorking() || c.followsClosing(s) {
+	if s := c.masterState(); (s > Election && s.isWorking()) || c.followsClosing(s) {
 		c.election.adoptTerm()
 		return s
 	}
@@ -326,7 +327,7 @@ func (c *Core) isDistributing() bool {
 // mayAdmitNodes reports whether a node can be admitted without ending a sequence. Admitting a node causes an election,
 // and a node with release 0.5 or older does not expect the jobs of the Master to continue through one.
 func (c *Core) mayAdmitNodes() bool {
-	return c.allNodesSpeak(TicketsProtocol) || c.state() != Distribution && !c.isClusterBusy()
+	return c.allNodesSpeak(TicketsProtocol) || (c.state() != Distribution && !c.isClusterBusy())
 }
 
 // allNodesSpeak reports whether all connected nodes have at least the given protocol number.

@@ -49,7 +49,7 @@ func TestSynchronization(t *testing.T) {
 				l.step(PeerJoined{Identity: Identity{Identifier: nick, Nick: nick}})
 				r := l.report(nick)
 				r.Modes = l.modes(Synchronization, "")
-				if c.peers == 1 || i == 0 && c.peers == 2 {
+				if c.peers == 1 || (i == 0 && c.peers == 2) {
 					r.Modes = r.Modes.with("n3", InstanceStopped)
 				}
 				l.step(PeerReport{Report: r})

@@ -17,7 +17,7 @@ func (t *ticket) isForHost() bool {
 }
 
 // occupiesStep reports whether a ticket of the kind Step has to wait for the end of t, instead of replacing t.
-func (t *ticket) occupiesStep() bool { return t.Kind >= plan.Step || t.IsUnderWay }
+func (t *ticket) occupiesStep() bool { return !plan.Step.Outranks(t.Kind) || t.IsUnderWay }
 
 // lacksHostStep reports whether a node runs a later process although a host step has not prepared its host. That is the
 // case after a set has added the step. The node may be nil.
@@ -29,7 +29,8 @@ func (c *Core) lacksHostStep(n *node, step *proc) bool {
 	runsLaterProcess := func(app *application) bool {
 		isLaterApplication := plan.Position(app.rules.StartSequence) > plan.Position(step.app.rules.StartSequence)
 		return app.rules.Managed && slices.ContainsFunc(app.unreplicated(), func(p *proc) bool {
-			return p.runsOn(n) && (isLaterApplication || app == step.app && p.startsAfter(step))
+			isLaterInSequence := app == step.app && p.startsAfter(step)
+			return p.runsOn(n) && (isLaterApplication || isLaterInSequence)
 		})
 	}
 	return !slices.ContainsFunc(c.runningNodes(), isPrepared) && slices.ContainsFunc(c.apps, runsLaterProcess)

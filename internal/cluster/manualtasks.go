@@ -24,7 +24,7 @@ const (
 // RunPolicyOf returns the policy of a process.
 func RunPolicyOf(spec *process.Spec) RunPolicy {
 	switch {
-	case spec.Autostart && spec.Schedule == "" || spec.Autorestart == process.RestartAlways:
+	case (spec.Autostart && spec.Schedule == "") || spec.Autorestart == process.RestartAlways:
 		return RunAlways
 	case spec.Autorestart == process.RestartNever:
 		return RunOnce

@@ -96,7 +96,7 @@ func (a *ApplicationView) isChanging() bool {
 	return slices.ContainsFunc(a.Processes, func(p *ProcessView) bool {
 		return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool {
 			info := at.Info
-			isMoving := info.State == process.Stopping || info.State == process.Starting && !info.WaitsForOthers
+			isMoving := info.State == process.Stopping || (info.State == process.Starting && !info.WaitsForOthers)
 			return isMoving && !info.Job && info.Restarts == 0
 		})
 	})
@@ -201,7 +201,7 @@ func (v *View) isRepairing(p *ProcessView) bool {
 	case verdict.Act == plan.Wait && verdict.Reason == plan.Halted:
 		// A deferred process counts as being repaired if the process that it waits for is running or being repaired.
 		blocker := v.Process(verdict.Blocker.Name)
-		return blocker.hasChild() || blocker.Desired && v.isRepairing(blocker)
+		return blocker.hasChild() || (blocker.Desired && v.isRepairing(blocker))
 	case verdict.Reason == plan.NoMajority:
 		return false
 	default:
@@ -224,5 +224,8 @@ func (p *ProcessInfo) waitsBriefly() bool {
 // worksOn reports whether the node has jobs for an application. An earlier release does not name the applications, so
 // any of its jobs counts.
 func (m *Modes) worksOn(application string) bool {
-	return slices.Contains(m.Jobs, application) || len(m.Jobs) == 0 && (m.Starting || m.Stopping)
+	if len(m.Jobs) == 0 {
+		return m.Starting || m.Stopping
+	}
+	return slices.Contains(m.Jobs, application)
 }

@@ -34,7 +34,9 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 
 func (c *Core) handleStartRefused(p *proc, n *node, ev OrderFailed) {
 	t := p.ticket
-	if t == nil || t.node != n || !t.isOrdered() || p.infos[n] != nil && p.infos[n].State.IsRunning() {
+	isOrderedThere := t != nil && t.node == n && t.isOrdered()
+	isRunningThere := p.infos[n] != nil && p.infos[n].State.IsRunning()
+	if !isOrderedThere || isRunningThere {
 		return
 	}
 	if !c.repeatsInNewTerm(&t.delivery, ev.Order) {

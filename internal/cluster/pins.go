@@ -46,13 +46,13 @@ func (c *Core) mayLeavePin(p *proc) bool {
 		return other.rules.StartSequence > p.rules.StartSequence && other.failsOver()
 	}
 	isMovableStep := p.isStep() && p.rules.Partition != rules.Freeze
-	return p.failsOver() || isMovableStep && slices.ContainsFunc(p.app.procs, isLaterFailover)
+	return p.failsOver() || (isMovableStep && slices.ContainsFunc(p.app.procs, isLaterFailover))
 }
 
 // failsOver reports whether the cluster starts the process on another node when its node is lost.
 func (p *proc) failsOver() bool {
 	strategy := p.rules.RunningFailure
 	isRestarted := strategy == rules.RunningFailureRestartProcess ||
-		strategy == rules.RunningFailureRestartApplication && p.rules.StartSequence > 0
+		(strategy == rules.RunningFailureRestartApplication && p.rules.StartSequence > 0)
 	return isRestarted && p.rules.Partition != rules.Freeze
 }

@@ -17,7 +17,7 @@ type planSource struct {
 	self       *InstanceView
 	nodes      []*InstanceView
 	apps       []*plan.Application
-	rollingOut scope
+	rollingOut processSet
 	localWork
 }
 
@@ -32,8 +32,15 @@ type localWork struct {
 	voters []string
 }
 
-// decide returns the verdicts for the present state, and marks the local tickets to which they apply.
-func (c *Core) decide() []plan.Verdict {
+// judgeTickets returns the verdicts for the present state, and marks the local tickets to which they apply.
+func (c *Core) judgeTickets() []plan.Verdict {
+	input := c.describeCluster()
+	c.markJudgedTickets(input)
+	return plan.Decide(input)
+}
+
+// describeCluster returns the input of plan.Decide for the present state. It changes no ticket.
+func (c *Core) describeCluster() *plan.Cluster {
 	source := planSource{rollingOut: c.rollingOut, localWork: c.describeLocalWork()}
 	for _, n := range c.nodes {
 		view := n.buildView()
@@ -51,18 +58,24 @@ func (c *Core) decide() []plan.Verdict {
 			source.apps = append(source.apps, c.describeApplication(app))
 		}
 	}
-	input := source.assemble()
+	return source.assemble()
+}
+
+// markJudgedTickets records which local tickets are part of input. If input has another node's ticket for the same
+// process, the local one becomes dormant, unless a client has asked for it.
+func (c *Core) markJudgedTickets(input *plan.Cluster) {
 	for _, app := range input.Applications {
 		for _, chosen := range app.Tickets {
-			if p := c.byApp[app.Name].find(chosen.Process.Process); p != nil && p.ticket != nil {
-				p.ticket.isJudged = chosen.Owner == source.self.Identifier
-				if !p.ticket.isJudged && !p.ticket.isForClient() {
-					p.ticket.stage = stageDormant
-				}
+			p := c.byApp[app.Name].find(chosen.Process.Process)
+			if p == nil || p.ticket == nil {
+				continue
+			}
+			p.ticket.isJudged = chosen.Owner == c.self.id.Identifier
+			if !p.ticket.isJudged && !p.ticket.isForClient() {
+				p.ticket.stage = stageDormant
 			}
 		}
 	}
-	return plan.Decide(input)
 }
 
 func (c *Core) describeLocalWork() localWork {
@@ -180,7 +193,8 @@ func (s *planSource) hasMajority() bool {
 	voters, connected := 0, 0
 	for _, n := range s.nodes {
 		isMember := !slices.Contains(s.self.Modes.Left, n.Identifier)
-		if slices.Contains(s.voters, n.Nick) || len(s.voters) == 0 && isMember {
+		votesByDefault := len(s.voters) == 0 && isMember
+		if slices.Contains(s.voters, n.Nick) || votesByDefault {
 			voters++
 			if n.State == InstanceRunning {
 				connected++

@@ -129,7 +129,7 @@ func TestPredictionComesTrue(t *testing.T) {
 		}
 		for _, want := range predicted {
 			p := l.proc(want.Namespec.String())
-			if p.displayState() != want.State || p.forced != nil && p.forced.Reason != want.Reason {
+			if p.displayState() != want.State || (p.forced != nil && p.forced.Reason != want.Reason) {
 				t.Errorf("%s: %s is %s, predicted %+v", strategy, p.ns, p.displayState(), want)
 			}
 			if p.state == process.Running && !slices.Equal(l.c.buildProcessView(p).Running, want.Identifiers) {

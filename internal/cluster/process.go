@@ -516,7 +516,7 @@ func (p *proc) neverStarted() bool {
 
 // neverStarted reports whether the present daemon of a node has never started the process.
 func neverStarted(info *ProcessInfo) bool {
-	return info.State == process.Stopped && info.Stop == 0 || info.IsLeftover
+	return (info.State == process.Stopped && info.Stop == 0) || info.IsLeftover
 }
 
 // combinedState returns the state of a process that is up on one or more nodes, using Supvisors' order of

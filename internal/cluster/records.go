@@ -182,7 +182,7 @@ func (c *Core) pruneRecords() {
 	}
 	var orphans []Record
 	for _, r := range c.records.byName {
-		if c.byApp[r.Name.Group] == nil || r.Name.Process != "" && c.find(r.Name) == nil {
+		if c.byApp[r.Name.Group] == nil || (r.Name.Process != "" && c.find(r.Name) == nil) {
 			orphans = append(orphans, r)
 		}
 	}

@@ -98,7 +98,7 @@ func (c *Core) reopenSequences() {
 		}
 		for _, p := range app.sequencedProcs() {
 			intent := c.intentOf(p)
-			hasFinished := intent == IntentFinished || intent == IntentRun && c.records.byName[p.ns].WasDone
+			hasFinished := intent == IntentFinished || (intent == IntentRun && c.records.byName[p.ns].WasDone)
 			if hasFinished && p.neverStarted() {
 				c.amendRecord(p, IntentRun)
 			}

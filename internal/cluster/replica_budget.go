@@ -121,7 +121,7 @@ func (b *budget) check(r *replica) obstacle {
 func (b *budget) explainLast() obstacle {
 	const prefix = "it is the last replica that serves, and "
 	for _, r := range b.broken {
-		if r.isUnconfirmed || r.failedCheck != nil && !r.failedCheck.IsLasting {
+		if r.isUnconfirmed || (r.failedCheck != nil && !r.failedCheck.IsLasting) {
 			return obstacle{reason: prefix + r.describe() + " has not passed its health check"}
 		}
 	}
@@ -130,7 +130,7 @@ func (b *budget) explainLast() obstacle {
 
 // isSpent reports whether the program cannot spare a further process until a returning replica is back.
 func (b *budget) isSpent() bool {
-	return len(b.returning) >= b.limit || len(b.returning) > 0 && b.serving == 0
+	return len(b.returning) >= b.limit || (len(b.returning) > 0 && b.serving == 0)
 }
 
 func (b *budget) countReturning(n *node) int {
@@ -159,9 +159,9 @@ func (l *layout) hasFailedInRollout(r *replica) bool {
 	if target := cmp.Or(l.plan.Version, l.plan.DoubtfulVersion); target == 0 || h.info.Replica.Version != target {
 		return false
 	}
-	state := h.info.State
-	return state == process.Backoff || state == process.Exited || h.info.isGivenUp() || h.info.isRetrying() ||
-		h.info.Unhealthy != "" && !h.info.Gate.IsTolerated()
+	hasExited := h.info.State == process.Backoff || h.info.State == process.Exited
+	failsHealthCheck := h.info.Unhealthy != "" && !h.info.Gate.IsTolerated()
+	return hasExited || h.info.isGivenUp() || h.info.isRetrying() || failsHealthCheck
 }
 
 // awaitsRollback reports whether h, which may be nil, is not ready and has the version that is being deployed or rolled

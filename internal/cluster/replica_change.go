@@ -94,7 +94,7 @@ func (c *ReplicaChange) PlanRollback() ReplicaPlan {
 	plan := c.PlanBefore()
 	plan.KeepsSurplus = !c.keepsKind()
 	plan.WithdrawnVersion = c.Version
-	plan.Options.HasAutoPort = plan.Options.HasAutoPort || c.keepsKind() && c.After.HasAutoPort
+	plan.Options.HasAutoPort = plan.Options.HasAutoPort || (c.keepsKind() && c.After.HasAutoPort)
 	return plan
 }
 
@@ -151,7 +151,7 @@ func (c *ReplicaChange) PlanAfter() ReplicaPlan {
 // count of a removed program stays stored, because a rollback may bring the program back.
 func (c *ReplicaChange) ScaleUpdate(current settings.Set) (settings.Record, bool) {
 	scale, ok := current.Get(programKey(c.Program, settings.Count))
-	if !ok || c.After == nil || isNumbered(*c.After) && scale.Configured == c.Configured {
+	if !ok || c.After == nil || (isNumbered(*c.After) && scale.Configured == c.Configured) {
 		return settings.Record{}, false
 	}
 	scale.Configured = c.Configured

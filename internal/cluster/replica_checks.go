@@ -114,7 +114,7 @@ func (s *replicaScheduler) requireFreshChecks(l *layout) bool {
 
 // reviewChecks does the local node's part in the rounds of a program, and marks the replicas that have not passed.
 func (s *replicaScheduler) reviewChecks(l *layout) {
-	if s.master != s.self || len(l.replicas) == 0 || l.round.isOver && !l.round.until.After(s.core.currentTime()) {
+	if s.master != s.self || len(l.replicas) == 0 || (l.round.isOver && !l.round.until.After(s.core.currentTime())) {
 		l.round = checkRound{}
 	}
 	asked := findCheckReport(s.claims.peers[s.master].Checks, l.name).Asked

@@ -276,7 +276,7 @@ func (s *replicaScheduler) reviewClaims(l *layout) {
 		grants = append(grants, s.grantClaims(l, waiting)...)
 	}
 	// The list has only lost entries or gained them at its end, so its order needs no comparison.
-	if len(grants) != len(before) || len(grants) > 0 && !slices.Contains(before, grants[len(grants)-1]) {
+	if len(grants) != len(before) || (len(grants) > 0 && !slices.Contains(before, grants[len(grants)-1])) {
 		s.claims.grants = append(slices.DeleteFunc(s.claims.grants, isOfProgram), grants...)
 		s.claims.isUnpublished = true
 	}
@@ -312,7 +312,8 @@ func (s *replicaScheduler) updateOwnClaims(l *layout) {
 			continue
 		}
 		r := s.claimedReplica(l, claim.StopClaim)
-		if !r.usesBudget() || claim.IsForRollout && l.isForced() || s.isGranted(claim) {
+		isForcedRollout := claim.IsForRollout && l.isForced()
+		if !r.usesBudget() || isForcedRollout || s.isGranted(claim) {
 			claim.IsGranted = true
 			claim.obstacle = obstacle{}
 			s.claims.isUnpublished = true

@@ -107,7 +107,7 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 			// The request is stored for the whole program, so that it still applies after a move.
 		case p.view.Options.IsOnAllNodes && r.IsLocal:
 			sel.node = s.self.id.Nick
-		case p.layout.isOnEachNode() || p.view.Definition.IsRetired || isWhole[p] && !r.IsLocal:
+		case p.layout.isOnEachNode() || p.view.Definition.IsRetired || (isWhole[p] && !r.IsLocal):
 		default:
 			sel.names = map[string]bool{}
 			for _, v := range p.view.Replicas {

@@ -44,7 +44,9 @@ func (s *replicaScheduler) removeMisplaced(l *layout) {
 		copies = append(copies, r.copies...)
 	}
 	for _, h := range copies {
-		if h.node == s.self && !l.data.Admits(s.self.id.Nick) || s.master == s.self && l.isDataElsewhere(h.node) {
+		isMisplacedHere := h.node == s.self && !l.data.Admits(s.self.id.Nick)
+		isRemovedByMaster := s.master == s.self && l.isDataElsewhere(h.node)
+		if isMisplacedHere || isRemovedByMaster {
 			s.removeCopy(l, h, Cause{Kind: ByScale})
 		}
 	}

@@ -27,7 +27,7 @@ func (p *ProgramView) failure() failureLevel {
 // formula, only that formula decides on a major failure.
 func (a *ApplicationView) addFailureOf(p *ProgramView) {
 	level := p.failure()
-	a.Major = a.Major || level == majorFailure && a.Rules.Formula == nil
+	a.Major = a.Major || (level == majorFailure && a.Rules.Formula == nil)
 	a.Minor = !a.Major && (a.Minor || level != noFailure)
 }
 

@@ -123,7 +123,10 @@ func (s *replicaScheduler) hasIncompatibleCopy(
 		}
 		for _, q := range p.procs {
 			for n, info := range q.infos {
-				conflicts := other.IsPerNode && n == at || !other.IsPerNode && info.Index == index
+				conflicts := info.Index == index
+				if other.IsPerNode {
+					conflicts = n == at
+				}
 				if conflicts && p.owns(info) && s.mayHoldReplicas(n) && matches(p, n, info) {
 					return true
 				}

@@ -136,7 +136,8 @@ func (r *replica) hasEnded() bool {
 		return false
 	}
 	state := h.info.State
-	isDown := h.info.isGivenUp() || state == process.Unknown || state == process.Exited && !h.info.WillRestart
+	staysExited := state == process.Exited && !h.info.WillRestart
+	isDown := h.info.isGivenUp() || state == process.Unknown || staysExited
 	return isDown && r.request.Clock <= h.info.Replica.Request
 }
 
@@ -379,7 +380,7 @@ func (s *replicaScheduler) listCopies(l *layout) []*replicaCopy {
 	for _, q := range l.procs {
 		for n, info := range q.infos {
 			// A node that is shutting down starts nothing, so its replicas are free as soon as they have stopped.
-			isGone := info.SpawnErrKind == process.SpawnErrNodeLost || n.shutdown != nil && info.State.IsStopped()
+			isGone := info.SpawnErrKind == process.SpawnErrNodeLost || (n.shutdown != nil && info.State.IsStopped())
 			if l.owns(info) && s.mayHoldReplicas(n) && !isGone {
 				h := copyOf(copyID{node: n, name: info.Name})
 				h.info = info
@@ -437,6 +438,10 @@ func (l *layout) unstartedPerNode() map[*node]int {
 
 func (l *layout) isAboutToStart(r *replica) bool {
 	h := r.holder()
-	return h != nil && !r.isStopped && !r.hasEnded() && !r.hasFailedEarlier() && !l.options.IsJob &&
-		(h.info == nil || h.info.State == process.Stopped)
+	if h == nil {
+		return false
+	}
+	shouldRun := !r.isStopped && !r.hasEnded() && !r.hasFailedEarlier() && !l.options.IsJob
+	isUnstarted := h.info == nil || h.info.State == process.Stopped
+	return shouldRun && isUnstarted
 }

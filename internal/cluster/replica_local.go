@@ -132,7 +132,7 @@ func (s *replicaScheduler) lastLocalRequest(info *ProcessInfo) settings.Record {
 
 // localSuffix returns the runKey suffix of a replica on the local node.
 func (s *replicaScheduler) localSuffix(info *ProcessInfo) string {
-	if info.Job && !s.isTask(info) || info.isOnAllNodes() {
+	if (info.Job && !s.isTask(info)) || info.isOnAllNodes() {
 		return nodeSuffix(s.self)
 	}
 	return indexSuffix(info.Index)
@@ -211,7 +211,7 @@ func (s *replicaScheduler) stopLocalCopies(l *layout) {
 // stopIfRequested passes a user's stop on to the process manager. That includes the stop of a replica that has
 // failed, because the next update or deploy would otherwise start it, and the stop of a paused job.
 func (s *replicaScheduler) stopIfRequested(l *layout, h *replicaCopy) {
-	if h.node != s.self || h.info == nil || h.isLeaving && !h.info.IsRunOfApp() {
+	if h.node != s.self || h.info == nil || (h.isLeaving && !h.info.IsRunOfApp()) {
 		return
 	}
 	request := s.lastLocalRequest(h.info)

@@ -89,7 +89,11 @@ func bestStatus(replicas []ReplicaView, needsExit bool) dependency.Status {
 			s.BlockedBy = r.Info.BlockedBy
 			s.WillRestart = s.WillRestart || r.Info.isActive()
 		}
-		if needsExit && s.State == process.Exited && s.Expected || !needsExit && s.State == process.Running {
+		meetsDependency := s.State == process.Running
+		if needsExit {
+			meetsDependency = s.State == process.Exited && s.Expected
+		}
+		if meetsDependency {
 			return s
 		}
 		if !best.WillRestart {

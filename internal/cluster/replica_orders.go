@@ -88,7 +88,7 @@ func (s *replicaScheduler) removeCopy(l *layout, h *replicaCopy, cause Cause) {
 // moveCopy removes a copy, and says how the gate treats the replica on its next node.
 func (s *replicaScheduler) moveCopy(l *layout, h *replicaCopy, cause Cause, next Succession) {
 	// A copy without a process is removed once it has one. A copy that is stopping to leave needs no further order.
-	if h.info == nil || h.info.Replica.IsLeaving && h.info.State == process.Stopping {
+	if h.info == nil || (h.info.Replica.IsLeaving && h.info.State == process.Stopping) {
 		return
 	}
 	if cause.Kind == ByConflict && s.isDuplicateLocked(l, h) {
@@ -107,7 +107,7 @@ func (s *replicaScheduler) orderReplica(l *layout, h *replicaCopy, o Order, requ
 		return false
 	}
 	now := s.core.currentTime()
-	if refused := l.refusals[h.node]; !s.isConnected(h.node) || refused.action == o.Action && refused.until.After(now) {
+	if refused := l.refusals[h.node]; !s.isConnected(h.node) || (refused.action == o.Action && refused.until.After(now)) {
 		return false
 	}
 	if l.inFlight[h.node] >= maxOrdersInFlight {
@@ -172,7 +172,7 @@ func (s *replicaScheduler) confirmOrder(p *program, id copyID, info *ProcessInfo
 func (s *replicaScheduler) expireOrders(p *program) {
 	for id, o := range p.orders {
 		switch {
-		case !s.isConnected(id.node) || id.node.shutdown != nil && o.action == AddReplica:
+		case !s.isConnected(id.node) || (id.node.shutdown != nil && o.action == AddReplica):
 			delete(p.orders, id)
 		case !o.expiry().After(s.core.currentTime()):
 			delete(p.orders, id)

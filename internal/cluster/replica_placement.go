@@ -99,8 +99,10 @@ func (s *replicaScheduler) destination(l *layout, r *replica) *node {
 	if n == nil || n.state != InstanceRunning || n.shutdown != nil || l.availabilityOf(n) != Serving {
 		return nil
 	}
-	if l.isDataElsewhere(n) || l.isSick(n) ||
-		l.offers[n] != nil && (l.offers[n].IsDisabled || s.isCatchUpOverdue(l, n)) {
+	if l.isDataElsewhere(n) || l.isSick(n) {
+		return nil
+	}
+	if offer := l.offers[n]; offer != nil && (offer.IsDisabled || s.isCatchUpOverdue(l, n)) {
 		return nil
 	}
 	return n

@@ -16,7 +16,8 @@ func (s *replicaScheduler) predictStarts(name process.Namespec, skipsTasks bool)
 	t.unstarted = maps.Clone(s.unstarted)
 	for _, p := range s.programsNamed(name) {
 		l := *p.layout
-		if name.WholeGroup() && (l.options.IsJob || skipsTasks && p.view.IsSkippedTask()) {
+		isSkippedTask := skipsTasks && p.view.IsSkippedTask()
+		if name.WholeGroup() && (l.options.IsJob || isSkippedTask) {
 			continue
 		}
 		l.active = maps.Clone(l.active)

@@ -233,7 +233,7 @@ func (s *replicaScheduler) wake(p *program, at time.Time) {
 
 // earliest returns the earlier of two deadlines, where the zero time means no deadline.
 func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
 		return b
 	}
 	return a

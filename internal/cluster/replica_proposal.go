@@ -202,7 +202,7 @@ func (p *changePlanner) collectNodes(d *changeDraft) (definition *process.Replic
 func (p *changePlanner) chooseOptions(d *changeDraft, definition *process.ReplicatedProgram) {
 	after := definition.ReplicaOptions
 	if scale, ok := p.view.Settings.Get(programKey(d.Program, settings.Count)); ok && isNumbered(after) {
-		d.IsScaled = scale.Configured == after.Count || p.proposal.IsRollback && numberOf(scale) >= after.Count
+		d.IsScaled = scale.Configured == after.Count || (p.proposal.IsRollback && numberOf(scale) >= after.Count)
 		if d.IsScaled {
 			after.Count = numberOf(scale)
 		}
@@ -288,8 +288,8 @@ func (p *changePlanner) keepReplicas(d *changeDraft) (unplaced []int) {
 // isStopped reports whether a replica of the new version waits for a user's start.
 func (p *changePlanner) isStopped(d *changeDraft, index int) bool {
 	request := lastRequestIn(p.view.Settings, d.Program, indexSuffix(index))
-	awaitsStart := d.current.IsManualTask || request.Value == "" && d.current.Desired == 0
-	return request.Value == settings.Stopped || d.After.BeginsStopped && awaitsStart
+	awaitsStart := d.current.IsManualTask || (request.Value == "" && d.current.Desired == 0)
+	return request.Value == settings.Stopped || (d.After.BeginsStopped && awaitsStart)
 }
 
 func (d *changeDraft) isFull(nick string) bool {
@@ -391,7 +391,7 @@ func (p *changePlanner) checkPorts(drafts []*changeDraft) (errs []error) {
 			freed.ports = portRange{first: first + d.After.Count, end: first + d.Before.Count}
 		}
 		for _, other := range names {
-			d.FreesPorts = d.FreesPorts || other != d.Program && collide(freed, uses[other])
+			d.FreesPorts = d.FreesPorts || (other != d.Program && collide(freed, uses[other]))
 			if !isChecked[other] && collide(own, uses[other]) {
 				errs = append(errs, fmt.Errorf("%s would need the %s, but %s has the %s: change the port of one of them",
 					d.Program, own.ports, other, uses[other].ports))

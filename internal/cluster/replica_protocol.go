@@ -246,9 +246,7 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 // first with a new flag, was upgraded in place. Its previous release has ignored the report of the local node or a part
 // of it, so the local node repeats it.
 func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
-	before := s.budgetReport(n)
-	if r.Budget != nil && (before == nil || r.Budget.KnowsSpares && !before.KnowsSpares ||
-		r.Budget.KnowsCalls && !before.KnowsCalls) {
+	if r.Budget != nil && r.Budget.showsUpgradeSince(s.budgetReport(n)) {
 		s.claims.isUnpublished = true
 	}
 	if r.WantsRepeat {
@@ -257,10 +255,22 @@ func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
 		s.repeatIngressReport()
 		s.repeatDataMarks()
 	}
-	if r.Installed != nil && n.settings.appSummary == nil || r.Ingress.isPartial() && n.ingress == nil {
+	lacksAppSummary := r.Installed != nil && n.settings.appSummary == nil
+	lacksIngressReport := r.Ingress.isPartial() && n.ingress == nil
+	if lacksAppSummary || lacksIngressReport {
 		s.askForRepeat()
 	}
 	s.applyReplicaReport(n, r)
+}
+
+// showsUpgradeSince reports whether b is the first report of its node, or has a flag that the report before it lacks.
+func (b *BudgetReport) showsUpgradeSince(before *BudgetReport) bool {
+	if before == nil {
+		return true
+	}
+	hasLearnedSpares := b.KnowsSpares && !before.KnowsSpares
+	hasLearnedCalls := b.KnowsCalls && !before.KnowsCalls
+	return hasLearnedSpares || hasLearnedCalls
 }
 
 // askForRepeat requests the reports to which the peers' changes apply. A node lacks them after an upgrade in place from

@@ -74,7 +74,8 @@ func (d *changeDraft) keepApartFrom(old *changeDraft, mayBeRenamed bool) {
 		pair.Program = d.Program
 		old.Incompatible = append(old.Incompatible, pair)
 	}
-	if d.After.IsJob || d.After.IsExclusive && (old.Before.IsExclusive || d.HasPredecessor()) {
+	staysExclusive := d.After.IsExclusive && (old.Before.IsExclusive || d.HasPredecessor())
+	if d.After.IsJob || staysExclusive {
 		add(false)
 	}
 	if mayBeRenamed && d.After.MaxPerNode == 1 && (old.Before.MaxPerNode == 1 || d.HasPredecessor()) {

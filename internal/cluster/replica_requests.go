@@ -185,7 +185,7 @@ func (s *replicaScheduler) visitDeadlines(earlier func(time.Time)) {
 // hasWork reports whether one of the visitDeadlines has passed.
 func (s *replicaScheduler) hasWork() bool {
 	isDue := false
-	s.visitDeadlines(func(at time.Time) { isDue = isDue || !at.IsZero() && !at.After(s.core.currentTime()) })
+	s.visitDeadlines(func(at time.Time) { isDue = isDue || (!at.IsZero() && !at.After(s.core.currentTime())) })
 	return isDue
 }
 

@@ -68,7 +68,9 @@ func (s *replicaScheduler) hasMissedRestartWork(l *layout) bool {
 		case s.isDueForMissedRestart(l, r):
 			offer := l.offers[h.node]
 			canStart := s.isConnected(h.node) && !l.isBehind(h.node) && offer != nil && !offer.IsDisabled
-			hasWork = hasWork || canStart && (!r.usesBudget() || !budgets.get(forRequest).check(r).isLasting)
+			if canStart && !hasWork {
+				hasWork = !r.usesBudget() || !budgets.get(forRequest).check(r).isLasting
+			}
 		case r.isStopped, h == nil && s.progressOf(l, r) == ReplicaStuck, h.gate().IsTolerated():
 		case !s.serves(r):
 			return false

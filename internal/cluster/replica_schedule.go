@@ -63,7 +63,7 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 	for _, h := range l.surplus {
 		isDrained := l.isOnEachNode() && l.availabilityOf(h.node) == Draining
 		switch {
-		case l.definition.IsOutdated && l.plan == nil || h.node.shutdown != nil:
+		case (l.definition.IsOutdated && l.plan == nil) || h.node.shutdown != nil:
 			// The real count is not known yet, or the node stops the copy by itself.
 		case h.info != nil && s.mustYield(l, h.node, h.info.Index):
 			s.removeCopy(l, h, Cause{Kind: ByScale})
@@ -98,7 +98,7 @@ func (s *replicaScheduler) mustOutlastDrain(l *layout, h *replicaCopy) bool {
 			if info.isDown() || info.Job {
 				continue
 			}
-			if info.IsReplica && !info.isOnAllNodes() || p.isManaged() {
+			if (info.IsReplica && !info.isOnAllNodes()) || p.isManaged() {
 				return true
 			}
 		}
@@ -119,7 +119,8 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case h.info.IsRunOfApp():
 	case h.isLeaving:
 		s.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
-	case h.info == nil || h.isReplacing || r.isStopped || l.isManualTask && !s.isRunDue(l, r):
+	case h.info == nil || h.isReplacing || r.isStopped:
+	case l.isManualTask && !s.isRunDue(l, r):
 	case l.isManualTask && h.info.Job: // The node is about to remove this former job, so the run needs a new process.
 	case s.mustYield(l, h.node, r.index):
 		s.removeCopy(l, h, Cause{Kind: ByScale})
@@ -152,7 +153,7 @@ func (h *replicaCopy) awaitsStart() bool {
 	if h.info.Job {
 		return h.info.NextRun == 0 && h.info.State.IsStopped()
 	}
-	return h.info.State == process.Fatal || h.info.State.IsStopped() && !h.info.WillRestart
+	return h.info.State == process.Fatal || (h.info.State.IsStopped() && !h.info.WillRestart)
 }
 
 // mustLeave reports whether a replica has to be taken from its node.
@@ -164,11 +165,11 @@ func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 	case l.isSpare(r):
 		return !h.info.isActive() && s.rejectNode(l, h.node) != ""
 	case l.isDueToLeaveSickNode(h):
-		return s.hasOtherNode(l, r) || h.node.availability == Draining && !h.node.keepsUnmovable
+		return s.hasOtherNode(l, r) || (h.node.availability == Draining && !h.node.keepsUnmovable)
 	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node):
 		return true
 	case l.availabilityOf(h.node) == Draining:
-		return !h.node.keepsUnmovable || s.hasOtherNode(l, r) && l.explainHaltedDrain(h.node) == ""
+		return !h.node.keepsUnmovable || (s.hasOtherNode(l, r) && l.explainHaltedDrain(h.node) == "")
 	case h.info.isActive() || r.only != nil:
 		return false
 	}

@@ -49,7 +49,11 @@ func (l *layout) staysOnSickNode(n *node) bool {
 // isDueToLeaveSickNode reports whether a copy is on a sick node, and should move now if it can. An unhealthy one does
 // not wait for the turns of the other nodes, because the budget might not let their replicas stop.
 func (l *layout) isDueToLeaveSickNode(h *replicaCopy) bool {
-	return l.isSick(h.node) && (l.plan.EnforcesLimit || h.isReady() && h.info.Unhealthy != "")
+	if !l.isSick(h.node) {
+		return false
+	}
+	isUnhealthy := h.isReady() && h.info.Unhealthy != ""
+	return l.plan.EnforcesLimit || isUnhealthy
 }
 
 // canLeaveSickNode reports whether a replica is due to leave a sick node, and another node can take it.

@@ -79,7 +79,11 @@ func (l *layout) newSpare(index int, purpose stopPurpose, n *node) *spare {
 // fitsSpare reports whether a copy with the name of the wanted spare is that spare. Otherwise it remains from a scale
 // or from an earlier version, and must be gone before the spare is placed.
 func (l *layout) fitsSpare(h *replicaCopy) bool {
-	return h.info == nil || h.wasAddedAsSpare() && (l.plan == nil || h.info.Replica.Version == l.plan.Version)
+	if h.info == nil {
+		return true
+	}
+	hasWantedVersion := l.plan == nil || h.info.Replica.Version == l.plan.Version
+	return h.wasAddedAsSpare() && hasWantedVersion
 }
 
 // awaitsSpareName reports whether r is the spare, and a surplus copy still has its name.
@@ -119,7 +123,7 @@ func (s *replicaScheduler) lacksStandIn(l *layout, r *replica) bool {
 		return false
 	}
 	return !slices.ContainsFunc(l.regularReplicas(), func(other *replica) bool {
-		return other != r && (s.serves(other) || len(l.spareHolders) == 0 && s.isReturning(l, other))
+		return other != r && (s.serves(other) || (len(l.spareHolders) == 0 && s.isReturning(l, other)))
 	})
 }
 

@@ -33,7 +33,7 @@ func (c *ReplicaChange) OmitSpare(reason string) {
 // DescribeNoSpare returns a line that says why a program with a domain changes without a spare, or "". A program
 // with max_per_node=1 gets no line, because that option is how a user declines the spare.
 func (c *ReplicaChange) DescribeNoSpare() string {
-	if c.NoSpare == "" || c.After != nil && c.After.MaxPerNode == 1 {
+	if c.NoSpare == "" || (c.After != nil && c.After.MaxPerNode == 1) {
 		return ""
 	}
 	return fmt.Sprintf("%s has no spare, because %s: its requests go to other replicas or wait", c.Program, c.NoSpare)

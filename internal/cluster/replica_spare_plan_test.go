@@ -55,7 +55,8 @@ func TestPlanSpare(t *testing.T) {
 		changes, err := v.PlanReplicas(proposal)
 		got := changes[0].NoSpare
 		wantsWarning := got != "" && c.web.MaxPerNode != 1
-		if line := changes[0].DescribeNoSpare(); (line != "") != wantsWarning || wantsWarning && !strings.Contains(line, got) {
+		line := changes[0].DescribeNoSpare()
+		if (line != "") != wantsWarning || (wantsWarning && !strings.Contains(line, got)) {
 			t.Errorf("%s: got the warning %q for the reason %q", c.name, line, got)
 		}
 		if err != nil {
@@ -63,7 +64,7 @@ func TestPlanSpare(t *testing.T) {
 		} else if spare := changes[0].Spare; spare != nil {
 			got = fmt.Sprintf("%s on %s", changes[0].SpareName(), spare.Node)
 		}
-		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if !strings.Contains(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}

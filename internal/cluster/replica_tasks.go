@@ -22,8 +22,10 @@ func (l *layout) describesManualTask() bool {
 		h := r.holder()
 		return h != nil && h.info != nil && h.info.RunPolicy == RunOnce && h.info.Replica.Version == l.definition.Version
 	}
-	return l.definition.IsManualTask && !l.options.IsJob ||
-		l.options.BeginsStopped && (slices.ContainsFunc(l.nodes, isOffered) || slices.ContainsFunc(l.replicas, runsOnce))
+	if l.definition.IsManualTask && !l.options.IsJob {
+		return true
+	}
+	return l.options.BeginsStopped && (slices.ContainsFunc(l.nodes, isOffered) || slices.ContainsFunc(l.replicas, runsOnce))
 }
 
 // isRunningTask reports whether a copy is a run of a manual task that has not ended. The copy may be nil.
@@ -71,7 +73,8 @@ func (s *replicaScheduler) isRunDue(l *layout, r *replica) bool {
 		return isFromEarlierRelease && hasProcess && r.isStoppedForRestart()
 	}
 	run, _ := s.settings.current.Get(l.taskRunKey(r))
-	return hasProcess && h.info.Replica.Request < r.request.Clock || run.Value == settings.Pending || isFromEarlierRelease
+	predatesRequest := hasProcess && h.info.Replica.Request < r.request.Clock
+	return predatesRequest || run.Value == settings.Pending || isFromEarlierRelease
 }
 
 // isIdleTask reports whether a replica of a manual task waits for the next start. A task whose run has failed is not
@@ -82,7 +85,8 @@ func (s *replicaScheduler) isIdleTask(l *layout, r *replica) bool {
 
 // hasFailed reports whether the run that has followed the last start is known to have failed.
 func (r *replica) hasFailed() bool {
-	return r.request.Value == settings.Started && r.hasEnded() && !r.hasSucceeded() || r.hasFailedEarlier()
+	hasEndedInFailure := r.request.Value == settings.Started && r.hasEnded() && !r.hasSucceeded()
+	return hasEndedInFailure || r.hasFailedEarlier()
 }
 
 // hasFailedEarlier reports whether the TaskRun record shows a failed run that the process state no longer shows, as
@@ -111,7 +115,7 @@ func (s *replicaScheduler) startRun(l *layout, r *replica) {
 		return
 	}
 	isStoring := func(n *node) bool {
-		return n.settings.storeError == "" && (n == r.holder().node || l.isBehind(n) && !s.isCatchUpOverdue(l, n))
+		return n.settings.storeError == "" && (n == r.holder().node || (l.isBehind(n) && !s.isCatchUpOverdue(l, n)))
 	}
 	if !slices.ContainsFunc(s.settings.nodesWithout([]settings.Record{r.request}), isStoring) {
 		s.startCopy(l, r)
@@ -154,14 +158,21 @@ func (s *replicaScheduler) pendingRunRecords(l *layout, sel selection) (records 
 		return nil
 	}
 	for _, r := range l.regularReplicas() {
-		h := r.holder()
-		needsProcess := h == nil || h.info == nil || h.isLeaving || h.isReplacing || s.mustLeave(l, r) ||
-			l.options.MaxPerNode > 0 && l.active[h.node]+l.stopped[h.node] > l.options.MaxPerNode
-		if needsProcess && sel.has(s.buildReplicaView(l, r)) {
+		if s.mayNeedNewProcess(l, r) && sel.has(s.buildReplicaView(l, r)) {
 			records = append(records, settings.Record{Key: l.taskRunKey(r), Value: settings.Pending})
 		}
 	}
 	return records
+}
+
+// mayNeedNewProcess reports whether a replica has no process, or has one that may not stay on its node.
+func (s *replicaScheduler) mayNeedNewProcess(l *layout, r *replica) bool {
+	h := r.holder()
+	if h == nil || h.info == nil {
+		return true
+	}
+	exceedsMaxPerNode := l.options.MaxPerNode > 0 && l.active[h.node]+l.stopped[h.node] > l.options.MaxPerNode
+	return h.isLeaving || h.isReplacing || s.mustLeave(l, r) || exceedsMaxPerNode
 }
 
 // requestRuns stores a second start request for each manual task whose old child process has ended, because the old run
@@ -206,7 +217,11 @@ func (s *replicaScheduler) recordTaskRuns(l *layout) {
 	}
 	for _, r := range l.regularReplicas() {
 		h := r.holder()
-		if r.request.Value != settings.Started || h == nil || h.info == nil || h.node != s.self && s.master != s.self {
+		if r.request.Value != settings.Started || h == nil || h.info == nil {
+			continue
+		}
+		isResponsible := h.node == s.self || s.master == s.self
+		if !isResponsible {
 			continue
 		}
 		run := settings.Record{Key: l.taskRunKey(r), Clock: max(r.request.Clock, r.taskRun.Clock)}

@@ -324,7 +324,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.awaitsRunReport = v.Progress == ReplicaStopped && r.taskRun.Value == settings.Begun && !v.HasSucceeded
 		v.IsSpared = l.offers[h.node] != nil && slices.Contains(l.offers[h.node].Spared, r.name)
 		v.HasMissedRestart = r.missesAny(l.completedRestarts())
-		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && s.mustLeave(l, r)
+		v.WillMove = h.isLeaving || (!r.isStopped && h.info.isActive() && s.mustLeave(l, r))
 		v.AwaitsCatchUp = l.isSick(h.node) && !v.WillMove && !s.hasOtherNode(l, r)
 	} else if n := s.destination(l, r); n != nil {
 		v.Destination = n.id.Nick
@@ -418,7 +418,8 @@ func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress
 	case target == nil:
 		// A roll-out is about to bring the version, or a spare or a copy that is leaving is about to make room.
 		awaitsSpareRoom := l.spare == nil && len(l.spareHolders) > 0
-		if r.only == nil && s.destination(l, r) != nil || len(l.leaving) > 0 || awaitsSpareRoom {
+		hasDestination := r.only == nil && s.destination(l, r) != nil
+		if hasDestination || len(l.leaving) > 0 || awaitsSpareRoom {
 			return ReplicaChanging, s.explainNoNode(l, r)
 		}
 		return ReplicaStuck, s.explainNoNode(l, r)

@@ -275,7 +275,7 @@ func (p *ProcessInfo) isRestarting() bool {
 
 // isDown reports whether the process is stopped and is not being restarted. It also returns true for a nil
 // receiver, which means that the node does not have the process.
-func (p *ProcessInfo) isDown() bool { return p == nil || p.State.IsStopped() && !p.isRestarting() }
+func (p *ProcessInfo) isDown() bool { return p == nil || (p.State.IsStopped() && !p.isRestarting()) }
 
 // Uptime returns how many seconds the process had been up when the node produced this status.
 func (p *ProcessInfo) Uptime() float64 {
@@ -298,7 +298,7 @@ func timeoutOrDefault(own float64, supervisor int) time.Duration {
 
 // crashed reports whether the process is FATAL or has exited unexpectedly.
 func (p *ProcessInfo) crashed() bool {
-	return p.State == process.Fatal || p.State == process.Exited && !p.Expected
+	return p.State == process.Fatal || (p.State == process.Exited && !p.Expected)
 }
 
 // Forced overrides the displayed state of a process after a start or stop has failed, either because no node

@@ -188,7 +188,7 @@ func (c *Core) lookupProcesses(namespec string) ([]*proc, error) {
 		return procs, nil
 	}
 	p := app.find(ns.Process)
-	if ns.WholeGroup() || p != nil && p.isReplica {
+	if ns.WholeGroup() || (p != nil && p.isReplica) {
 		return nil, fault(NotApplicable, "%s: the Master places replicas by itself, see supervisorctl apps", ns)
 	}
 	if p == nil {

@@ -14,8 +14,8 @@ import (
 
 // isWorkingOn reports whether the local node is stopping an application, or has yet to start one of its processes.
 func isWorkingOn(app *application, procs []*proc) bool {
-	isPending := func(p *proc) bool { return p.ticket != nil && p.ticket.isActive() }
-	return app.stopJob != nil || app.startJob != nil && app.startJob.stopAfter || slices.ContainsFunc(procs, isPending)
+	isAboutToStop := app.startJob != nil && app.startJob.stopAfter
+	return app.stopJob != nil || isAboutToStop || slices.ContainsFunc(procs, (*proc).hasActiveTicket)
 }
 
 // replyOrWait returns the immediate result true if wait is false. Otherwise it returns a pendingRequest that ends when

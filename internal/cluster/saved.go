@@ -142,7 +142,7 @@ func (n *savedNode) downReason() DownReason {
 	switch {
 	case n.Absence != nil:
 		return *n.Absence
-	case n.State.isActive() || n.TickAt == nil && n.Trouble == "":
+	case n.State.isActive() || (n.TickAt == nil && n.Trouble == ""):
 		return DownReason{}
 	}
 	return DownReason{Kind: WasLost, Reason: n.Trouble}

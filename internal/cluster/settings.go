@@ -333,8 +333,14 @@ func (s *settingsStore) lacksSettingsOf(application string) bool {
 // hasSettingsOf reports whether a node has caught up on the settings of an application. A node that cannot write
 // its file counts as caught up, because it has the settings in memory and a full disk must not prevent a failover.
 func (s *settingsStore) hasSettingsOf(n *node, application string) bool {
-	return n == s.self || s.sharesLineage(n) && (n.settings.storeError != "" ||
-		n.settings.stored.CoversApplication(s.current, application, s.unsharedKinds()...))
+	if n == s.self {
+		return true
+	}
+	if !s.sharesLineage(n) {
+		return false
+	}
+	cannotWrite := n.settings.storeError != ""
+	return cannotWrite || n.settings.stored.CoversApplication(s.current, application, s.unsharedKinds()...)
 }
 
 // nodesWithout returns the nodes that are up and do not have all the given records on disk. Nodes of an earlier
@@ -342,7 +348,8 @@ func (s *settingsStore) hasSettingsOf(n *node, application string) bool {
 func (s *settingsStore) nodesWithout(records []settings.Record) []*node {
 	return matching(s.nodes, func(n *node) bool {
 		// A node from elsewhere adopts the settings only when it is admitted.
-		isMember := n.state == InstanceRunning && !s.isContested(n) || s.isConnected(n) && s.sharesLineage(n)
+		isAdmitted := n.state == InstanceRunning && !s.isContested(n)
+		isMember := isAdmitted || (s.isConnected(n) && s.sharesLineage(n))
 		return isMember && n.settings.isSupported && len(records) > 0 && !s.hasOnDisk(n, records)
 	})
 }

@@ -87,7 +87,8 @@ type lineageSide []*node
 func (s *settingsStore) sideOf(member *node) lineageSide {
 	id := member.settings.lineage.ID
 	return matching(s.nodes, func(n *node) bool {
-		return n == member || id != "" && n.settings.lineage.ID == id && s.isConnected(n)
+		hasSameLineage := id != "" && n.settings.lineage.ID == id
+		return n == member || (hasSameLineage && s.isConnected(n))
 	})
 }
 

@@ -109,7 +109,7 @@ func (s *settingsStore) rankOf(holder *node) int {
 		return displacedRank
 	}
 	members := matching(s.nodes, func(n *node) bool {
-		return lineage.Has(n.id.Identifier) || s.isConnected(n) && n.settings.lineage.ID == lineage.ID
+		return lineage.Has(n.id.Identifier) || (s.isConnected(n) && n.settings.lineage.ID == lineage.ID)
 	})
 	if lineage.IsStandalone && len(members) < 2 {
 		if slices.ContainsFunc(appSummaryOf(holder).Apps, s.sideOf(holder).hasApp) {

@@ -21,7 +21,7 @@ func (c *Core) advanceStarts() (hasChanged bool) {
 	c.releasePins()
 	needsVerdict := func(t *ticket) bool { return !t.IsUnderWay || c.describeProcess(t.proc).Want == plan.WantStop }
 	if c.starter.has(needsVerdict) {
-		for _, v := range c.decide() {
+		for _, v := range c.judgeTickets() {
 			if t := c.find(v.Process.Name).ticket; t != nil && t.isJudged {
 				hasChanged = c.obeyVerdict(t, v) || hasChanged
 			}
@@ -80,7 +80,10 @@ func (t *ticket) beginSequence() {
 	}
 	for _, other := range t.proc.app.startJob.tickets {
 		isWaiting := other.stage != stageDormant && !other.AwaitsStop
-		other.HasBegun = other.HasBegun || other == t || isWaiting && other.BeginsWith(&t.Ticket)
+		isInSameSequence := isWaiting && other.BeginsWith(&t.Ticket)
+		if other == t || isInSameSequence {
+			other.HasBegun = true
+		}
 	}
 }
 
@@ -94,7 +97,7 @@ func (c *Core) followRun(t *ticket) {
 // watchBlocker issues a ticket for a process that is starting without one, and for which t has to wait. It reports
 // whether it did.
 func (c *Core) watchBlocker(t *ticket, blocker *proc) bool {
-	if !blocker.state.IsRunning() || blocker.ticket != nil && blocker.ticket.IsUnderWay {
+	if !blocker.state.IsRunning() || blocker.hasTicketUnderWay() {
 		return false
 	}
 	watch := newTicket(blocker, plan.Step, t.cause)
@@ -207,7 +210,7 @@ func (c *Core) withdrawTicket(t *ticket) (hasEnded bool) {
 		return false
 	}
 	c.endTicket(t)
-	isSilent := t.Kind <= plan.Created && !t.IsRetry
+	isSilent := t.Kind.IsSpeculative() && !t.IsRetry
 	switch reason := t.verdict.Reason; {
 	case reason == plan.StoppedByUser:
 		c.stopOvertakenStart(t)

@@ -39,7 +39,7 @@ type StartResult struct {
 type missingRequest struct {
 	StartMissing
 	id    uint64
-	scope scope
+	scope processSet
 	cause Cause
 	// isPlanned is true once the jobs of the request have been created. An election resets it.
 	isPlanned bool
@@ -55,7 +55,7 @@ func (c *Core) requestStartMissing(id uint64, r StartMissing, by caller.Caller) 
 	request := &missingRequest{
 		StartMissing: r,
 		id:           id,
-		scope:        parseScope(r.Scope),
+		scope:        parseProcessSet(r.Scope),
 		cause:        Cause{Kind: ByRollout, By: by},
 	}
 	if r.IsByUser {
@@ -64,11 +64,11 @@ func (c *Core) requestStartMissing(id uint64, r StartMissing, by caller.Caller) 
 	c.missingRequests = append(c.missingRequests, request)
 }
 
-// scope is a set of processes. A key without a process name stands for its whole group.
-type scope map[process.Namespec]bool
+// processSet is a set of processes. A key without a process name stands for its whole group.
+type processSet map[process.Namespec]bool
 
-func parseScope(names []string) scope {
-	s := make(scope, len(names))
+func parseProcessSet(names []string) processSet {
+	s := make(processSet, len(names))
 	for _, name := range names {
 		ns := process.ParseNamespec(name)
 		if ns.WholeGroup() {
@@ -79,7 +79,9 @@ func parseScope(names []string) scope {
 	return s
 }
 
-func (s scope) has(ns process.Namespec) bool { return s[ns] || s[process.Namespec{Group: ns.Group}] }
+func (s processSet) has(ns process.Namespec) bool {
+	return s[ns] || s[process.Namespec{Group: ns.Group}]
+}
 
 func (r *missingRequest) covers(p *proc) bool { return r.scope.has(p.ns) }
 
@@ -214,7 +216,7 @@ func (c *Core) resultOf(r *missingRequest) StartResult {
 		result.Missing = append(result.Missing, m)
 	}
 	for _, ns := range distinct(r.attempted) {
-		if p := c.find(ns); p != nil && (p.state == process.Running || p.state == process.Exited && p.expected) {
+		if p := c.find(ns); p != nil && (p.state == process.Running || (p.state == process.Exited && p.expected)) {
 			result.Started = append(result.Started, ns)
 		}
 	}

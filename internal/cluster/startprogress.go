@@ -151,7 +151,7 @@ func (c *Core) abortBlockedStarts() {
 	isUnderWay := map[string]bool{}
 	for t := range c.starter.tickets() {
 		awaitsItsTurn := t.verdict.Reason == plan.AwaitsEarlier || t.verdict.Reason == plan.AwaitsApplication
-		isUnderWay[t.Process.String()] = t.IsUnderWay || t.IsRetry && !awaitsItsTurn
+		isUnderWay[t.Process.String()] = t.IsUnderWay || (t.IsRetry && !awaitsItsTurn)
 	}
 	for _, t := range waiting {
 		if info := t.waitingInfo(); info.BlockedBy != "" && !isUnderWay[info.BlockedBy] {

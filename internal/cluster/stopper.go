@@ -196,7 +196,7 @@ func (c *Core) advanceStops() (hasFinished bool) {
 
 // isStopWithdrawn reports whether a user has started the process again before the order for its stop was sent.
 func (c *Core) isStopWithdrawn(s *stop) bool {
-	isOrdered := !s.deadline.IsZero() && !s.waitsForLock || s.proc.state == process.Stopping
+	isOrdered := (!s.deadline.IsZero() && !s.waitsForLock) || s.proc.state == process.Stopping
 	return s.isFinal && !isOrdered && !c.isStoppedByUser(s.proc)
 }
 
@@ -218,7 +218,7 @@ func (c *Core) awaitsOtherStops(j *stopJob) bool {
 // isOrderedAfter reports whether all stops of the job have the given cause, and none belongs to a user's restart.
 func (j *stopJob) isOrderedAfter(kind CauseKind) bool {
 	for s := range j.stops() {
-		if s.cause.Kind != kind || kind == ByRequest && s.proc.ticket != nil {
+		if s.cause.Kind != kind || (kind == ByRequest && s.proc.ticket != nil) {
 			return false
 		}
 	}

@@ -200,7 +200,8 @@ func (c *Core) continueInheritedWork(lost []loss) {
 			continue
 		}
 		// A drain stops its processes again by itself.
-		if t.AwaitsStop && t.Kind != plan.Drain && !c.isStoppedByUser(p) || p.state == process.Stopping {
+		resumesRestart := t.AwaitsStop && t.Kind != plan.Drain && !c.isStoppedByUser(p)
+		if resumesRestart || p.state == process.Stopping {
 			c.stopProcess(p, nil, t.Kind == plan.Whole || t.cause.Kind != ByRequest, t.cause)
 		}
 		tickets = append(tickets, t)
@@ -304,7 +305,7 @@ func (c *Core) hasPeerTicket(p *proc, f func(plan.Ticket) bool) bool {
 
 // isBeingStarted reports whether any node has yet to finish a start of the process.
 func (c *Core) isBeingStarted(p *proc) bool {
-	return p.ticket != nil && p.ticket.isActive() || c.hasPeerTicket(p, isAnyTicket)
+	return p.hasActiveTicket() || c.hasPeerTicket(p, isAnyTicket)
 }
 
 func isAnyTicket(plan.Ticket) bool { return true }

@@ -16,6 +16,7 @@ type ticket struct {
 	// Ticket holds what plan.Decide needs to know. Its field Node is set only in the copy that publish returns.
 	plan.Ticket
 	delivery
+	// proc is never nil. Its field ticket points back here until the ticket has ended or was replaced.
 	proc     *proc
 	cause    Cause
 	strategy rules.StartingStrategy
@@ -60,11 +61,17 @@ const (
 	stageAdmitted ticketStage = 2 // The ticket waits for its turn, or is under way.
 )
 
-// isActive reports whether the ticket counts as work in progress. Most tickets of the kinds Returned and Created end at
-// their first verdict, so those kinds count only after it.
+// isActive reports whether the ticket counts as work in progress. A speculative ticket counts only after its first
+// verdict.
 func (t *ticket) isActive() bool {
-	return t.stage == stageAdmitted || t.stage == stageNew && t.Kind > plan.Created
+	if t.stage == stageNew {
+		return !t.Kind.IsSpeculative()
+	}
+	return t.stage == stageAdmitted
 }
+
+func (p *proc) hasActiveTicket() bool   { return p.ticket != nil && p.ticket.isActive() }
+func (p *proc) hasTicketUnderWay() bool { return p.ticket != nil && p.ticket.IsUnderWay }
 
 // isForClient reports whether a client has asked for the start. Such a ticket needs no Master.
 func (t *ticket) isForClient() bool { return t.cause.Kind.isFromClient() || t.Kind == plan.Rerun }
@@ -91,8 +98,10 @@ func (t *ticket) returnToWaiting() {
 
 // startJob holds the tickets of one application on the local node.
 type startJob struct {
-	app     *application
-	tickets []*ticket // tickets is sorted by the name of the process.
+	// app.startJob points back here until removeJob.
+	app *application
+	// tickets is sorted by the name of the process, and has at most one element for each. It may be empty.
+	tickets []*ticket
 	startProgress
 }
 
@@ -119,7 +128,7 @@ func (j *startJob) isActive() bool {
 // isCommitted reports whether the job has work other than automatic tickets whose sequence has not begun. A failure
 // strategy or a drain waits for such a job. The receiver may be nil.
 func (j *startJob) isCommitted() bool {
-	isCommitted := func(t *ticket) bool { return t.isActive() && (t.HasBegun || !t.Kind.IsAutomatic()) }
+	isCommitted := func(t *ticket) bool { return t.isActive() && !t.MayBeDormant() }
 	return j != nil && (j.stopAfter || slices.ContainsFunc(j.tickets, isCommitted))
 }
 
@@ -234,38 +243,54 @@ func newTicket(p *proc, kind plan.Kind, cause Cause) *ticket {
 	}
 }
 
-// issue records that a start is wanted. If the process has a ticket already, only one of the two stays; see plan.Kind.
+// issue records that a start is wanted. If the process has a ticket already, only one of the two stays; see
+// plan.Kind.Outranks.
 func (c *Core) issue(t *ticket) {
 	p := t.proc
 	// A process keeps the node that @ or # assigns, so the assignment waits until the process is really wanted.
 	needsAssignment := p.assigned == nil && p.isNumbered()
-	if needsAssignment && (t.Kind > plan.Created || c.isDesired(p)) {
+	if needsAssignment && c.isReallyWanted(t) {
 		c.assignNumbered(p.app)
 	}
-	t.IsRepeat = p.isStep() && c.isDone(p) && (t.Kind.IsAutomatic() || t.Kind == plan.Step) || t.isForHost()
+	isUnrequested := t.Kind.IsAutomatic() || t.Kind == plan.Step
+	repeatsFinishedStep := isUnrequested && p.isStep() && c.isDone(p)
+	t.IsRepeat = repeatsFinishedStep || t.isForHost()
 	t.OverridesFreeze = p.frozen != nil && t.cause.Kind == ByRequest && !t.isInherited
 	// A user's request has already replaced the record of an earlier stop. A roll-out and a Step ticket leave that
 	// record in place, so they have to override it.
-	leavesRecord := t.Kind == plan.Step || t.cause.Kind == ByRequest && !t.cause.isUser()
+	isIndirectRequest := t.cause.Kind == ByRequest && !t.cause.isUser()
+	leavesRecord := t.Kind == plan.Step || isIndirectRequest
 	t.OverridesStop = leavesRecord && c.isStoppedByUser(p)
 	t.noteChangeCount()
 	old := p.ticket
 	switch {
 	case old == nil:
-	case old.isOrdered() && !old.isWithdrawn && !(t.AwaitsStop && old.hasStarted):
+	case old.isAlreadyStarting(t):
 		return
 	case old.isOrdered() && !old.hasStarted:
 		old.isWithdrawn = false // The order that is on its way serves the new ticket.
 		return
-	case t.Kind < old.Kind && !t.Kind.IsRequest():
-		old.AwaitsStop = old.AwaitsStop || t.AwaitsStop && !old.IsUnderWay
+	case old.Kind.Outranks(t.Kind) && !t.Kind.IsRequest():
+		if t.AwaitsStop && !old.IsUnderWay {
+			old.AwaitsStop = true
+		}
 		return
 	default:
 		t.AwaitsStop = t.AwaitsStop || old.AwaitsStop
-		t.HasBegun = t.HasBegun || old.HasBegun && !t.AwaitsStop
+		continuesSequence := old.HasBegun && !t.AwaitsStop
+		t.HasBegun = t.HasBegun || continuesSequence
 		t.ignoresExit = t.ignoresExit && old.ignoresExit
 	}
 	c.starter.add(t)
+}
+
+// isReallyWanted reports whether a ticket is not speculative, or its process should run.
+func (c *Core) isReallyWanted(t *ticket) bool { return !t.Kind.IsSpeculative() || c.isDesired(t.proc) }
+
+// isAlreadyStarting reports whether the order that t has sent makes a new ticket for its process unnecessary.
+func (t *ticket) isAlreadyStarting(next *ticket) bool {
+	isRestarted := next.AwaitsStop && t.hasStarted
+	return t.isOrdered() && !t.isWithdrawn && !isRestarted
 }
 
 // noteChangeCount sets obsoleteAfter. Each running copy can change three more times without a new start: to RUNNING,
@@ -295,7 +320,9 @@ func (c *Core) endTicket(t *ticket) {
 	p := t.proc
 	isStillStarting := p.state == process.Starting || p.state == process.Backoff
 	hadItsTurn := t.IsUnderWay || t.IsRetry || t.Kind == plan.Step
-	if hadItsTurn && (p.isStep() && !t.ignoresExit || isStillStarting) {
+	awaitedExit := p.isStep() && !t.ignoresExit
+	wasAwaited := awaitedExit || isStillStarting
+	if hadItsTurn && wasAwaited {
 		p.app.startJob.noteTried(p)
 	}
 	if hadItsTurn && p.isHostStep() && !t.ignoresExit {

@@ -51,7 +51,7 @@ func (j *startJob) mustLeaveHome(obstacles []plan.Obstacle) bool {
 		return o.IsBarred() && o.Step.Scope == rules.HostScope
 	}
 	isPlaced := func(p *proc) bool {
-		return !p.isHostStep() && (p.state.IsRunning() || p.ticket != nil && p.ticket.IsUnderWay)
+		return !p.isHostStep() && (p.state.IsRunning() || p.hasTicketUnderWay())
 	}
 	return slices.ContainsFunc(j.home.nodes, isBarred) && !slices.ContainsFunc(j.app.procs, isPlaced)
 }
@@ -107,7 +107,7 @@ func (c *Core) colocatedNodes(app *application, nodes []*node) []*node {
 	}
 	with := matching(nodes, func(n *node) bool {
 		return c.runningFilter(n) == "" && slices.ContainsFunc(there, func(m *node) bool {
-			return m == n || app.rules.Distribution == rules.SingleNode && m.sharesMachine(n)
+			return m == n || (app.rules.Distribution == rules.SingleNode && m.sharesMachine(n))
 		})
 	})
 	if len(with) == 0 {

@@ -36,7 +36,7 @@ type View struct {
 	MembersKnown bool
 
 	index      *nodeIndex
-	rollingOut scope
+	rollingOut processSet
 	localWork  localWork
 	// verdicts is nil unless the view comes from WithVerdicts.
 	verdicts map[process.Namespec]plan.Verdict

@@ -37,7 +37,7 @@ func (v *View) ExplainMisplacement(p *ProcessView, n *InstanceView) string {
 	if app.Rules.Distribution == rules.AllInstances {
 		// The nodes may disagree on the assignments for @ and #, so any node of the list may be the right one.
 		ids := p.Rules.Identifiers
-		if isUnlisted := !ids.All && !v.namesNode(ids.Names, n); isUnlisted || ids.At && isSecondOnNode(app, p, n) {
+		if isUnlisted := !ids.All && !v.namesNode(ids.Names, n); isUnlisted || (ids.At && isSecondOnNode(app, p, n)) {
 			return "identifiers"
 		}
 		return ""
@@ -88,7 +88,7 @@ func (v *View) isApartFromApplication(app *ApplicationView, p *ProcessView, n *I
 			if m == nil || !v.namesNode(app.Identifiers, m) {
 				continue
 			}
-			if id == n.Identifier || app.Rules.Distribution == rules.SingleNode && m.sameMachine(n.Identity) {
+			if id == n.Identifier || (app.Rules.Distribution == rules.SingleNode && m.sameMachine(n.Identity)) {
 				return false
 			}
 			isApart = true

@@ -4,7 +4,7 @@ import "github.com/supvisors/supvisors/internal/process"
 
 // isStranded returns the value of [ProcessView.IsStranded].
 func (c *Core) isStranded(p *proc) bool {
-	if !p.isManaged() || len(p.running) > 0 || p.forced == nil && p.neverStarted() {
+	if !p.isManaged() || len(p.running) > 0 || (p.forced == nil && p.neverStarted()) {
 		return false
 	}
 	if p.forced != nil && p.forced.State == process.Fatal {

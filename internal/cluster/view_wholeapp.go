@@ -32,7 +32,7 @@ func (v *View) MissingTargets(app *ApplicationView, n *InstanceView) (targets []
 	isUpThere := func(p *ProcessView) bool { return slices.Contains(p.Running, n.Identifier) }
 	isSpread := runsElsewhere && slices.ContainsFunc(app.Processes, isUpThere)
 	for _, p := range app.Processes {
-		if !v.isMissingMember(p, n) || p.hasSucceeded() && runsElsewhere {
+		if !v.isMissingMember(p, n) || (p.hasSucceeded() && runsElsewhere) {
 			continue
 		}
 		target := v.TargetOn(p, n)
@@ -71,5 +71,6 @@ func (v *View) isMissingMember(p *ProcessView, n *InstanceView) bool {
 func (n *InstanceView) isAboutToStart(p *ProcessView) bool {
 	info := p.At(n.Identifier)
 	hasTicket := slices.ContainsFunc(n.Modes.Tickets, func(t SharedTicket) bool { return t.Start.Process == p.Namespec })
-	return n.State == InstanceRunning && (hasTicket || info != nil && info.WillRestart)
+	willRestart := info != nil && info.WillRestart
+	return n.State == InstanceRunning && (hasTicket || willRestart)
 }

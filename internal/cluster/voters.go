@@ -83,10 +83,11 @@ func (e *election) nodesToCompare() []*node {
 // isStable reports whether an election can proceed: the nodes agree on the topology, or all voters have
 // published the same list of voters.
 func (e *election) isStable() bool {
-	return e.isTopologyAgreed() || e.hasChosenVoters && len(e.voters) > 0 &&
-		!slices.ContainsFunc(e.voters, func(n *node) bool {
-			return !slices.Equal(n.modes.Voters, e.voters[0].modes.Voters)
-		})
+	if e.isTopologyAgreed() {
+		return true
+	}
+	hasOtherVoters := func(n *node) bool { return !slices.Equal(n.modes.Voters, e.voters[0].modes.Voters) }
+	return e.hasChosenVoters && len(e.voters) > 0 && !slices.ContainsFunc(e.voters, hasOtherVoters)
 }
 
 // noteTopologyChange records that some node's view of the other nodes has changed, which invalidates the chosen
@@ -140,7 +141,7 @@ func (e *election) adoptVoters() []string {
 	var adopted []string
 	for _, id := range e.self.modes.Voters {
 		theirs := e.byID[id].modes.Voters
-		isBetter := adopted == nil || e.prefersHubs && len(theirs) < len(adopted)
+		isBetter := adopted == nil || (e.prefersHubs && len(theirs) < len(adopted))
 		if len(theirs) > 0 && !slices.Contains(theirs, e.cfg.Self) && isBetter {
 			adopted = theirs
 		}

@@ -153,7 +153,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a later application starts without the steps of an earlier one",
-			File:  "internal/cluster/plan/lanes.go", Fix: "if s.app.Sequence <= 0 {", Without: "if true {",
+			File:  "internal/cluster/plan/lanes.go", Fix: "if !s.app.hasStartSequence() {", Without: "if true {",
 			Test: "TestSimulationReboots", Violation: "has not succeeded there since",
 		},
 		{
@@ -183,7 +183,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "the return of a node retries a program that has failed elsewhere",
-			File:  "internal/cluster/plan/admission.go", Fix: "(e.IsStep || force == startsMissing):\n\t\treturn Failed",
+			File:  "internal/cluster/plan/admission.go", Fix: "getsNoRetry:\n\t\treturn Failed",
 			Without: "e.IsStep:\n\t\treturn Failed",
 			Test:    "TestSimulationReboots", Violation: "although it is FATAL",
 		},
@@ -194,18 +194,20 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "a reboot repeats a step of an application without a start_sequence",
-			File:  "internal/cluster/plan/hosts.go", Fix: "if s.app.Sequence > 0 || e.traits.runsSteps {", Without: "if true {",
-			Test: "TestSimulationReboots", Violation: "has no start_sequence",
+			File:  "internal/cluster/plan/hosts.go", Fix: "if s.app.hasStartSequence() || e.traits.runsSteps {",
+			Without: "if true {",
+			Test:    "TestSimulationReboots", Violation: "has no start_sequence",
 		},
 		{
 			Fault: "a failover repeats a migration while its application runs",
-			File:  "internal/cluster/plan/repeats.go", Fix: "s.isRepeatable) || s.isUp {", Without: "s.isRepeatable) {",
-			Test: "TestSimulationReboots", Violation: "although it still counts",
+			File:  "internal/cluster/plan/repeats.go", Fix: "if !s.repeatsSteps() ||",
+			Without: "if !s.app.hasStartSequence() ||",
+			Test:    "TestSimulationReboots", Violation: "although it still counts",
 		},
 		{
 			Fault: "a start wins over a later stop",
-			File:  "internal/cluster/plan/admission.go", Fix: "!isPaused && !t.OverridesStop:",
-			Without: "!isPaused && !t.OverridesStop && !t.Kind.IsRequest():",
+			File:  "internal/cluster/plan/admission.go", Fix: "!s.isPausedForUpdate(e):",
+			Without: "!s.isPausedForUpdate(e) && !t.Kind.IsRequest():",
 			Test:    "TestOrdinary", Violation: "although the last command was a stop",
 		},
 		{

@@ -3,19 +3,18 @@ package plan
 import "slices"
 
 // admit checks a ticket against the desired state and the last run of its process. The zero Verdict admits the ticket.
-func (s *scope) admit(e *entry) Verdict {
+func (s *appDecision) admit(e *entry) Verdict {
 	t := e.ticket
-	isPaused := e.Want == WantPause && s.app.IsUpdating
 	switch {
-	case e.isStoppedByUser() && !isPaused && !t.OverridesStop:
+	case e.obeysStop() && !s.isPausedForUpdate(e):
 		return withdraw(StoppedByUser)
 	case t.IsUnderWay:
 		return Verdict{Act: Keep, Reason: Running}
 	case t.AwaitsStop:
 		return waitFor(AwaitsStop, nil)
 	}
-	if change := s.findAwaitedChange(e, isPaused); change != None {
-		return Verdict{Act: Wait, Reason: change, IsDormant: t.Kind.IsAutomatic() && !t.HasBegun}
+	if change := s.findAwaitedChange(e); change != None {
+		return Verdict{Act: Wait, Reason: change, IsDormant: t.MayBeDormant()}
 	}
 	if reason := s.findObjection(e); reason != None {
 		return withdraw(reason)
@@ -23,13 +22,24 @@ func (s *scope) admit(e *entry) Verdict {
 	return Verdict{}
 }
 
+// obeysStop reports whether a user has stopped the process, and that stop applies to its ticket.
+func (e *entry) obeysStop() bool { return e.isStoppedByUser() && !e.ticket.OverridesStop }
+
+// isPausedForUpdate reports whether the stop of the process is part of an update, and so is not a stop by a user.
+func (s *appDecision) isPausedForUpdate(e *entry) bool {
+	return e.Want == WantPause && s.app.IsUpdating
+}
+
 // findAwaitedChange returns what is changing the application, if the ticket has to wait for that.
-func (s *scope) findAwaitedChange(e *entry, isPaused bool) Reason {
+func (s *appDecision) findAwaitedChange(e *entry) Reason {
 	t, app := e.ticket, s.app
+	isStoppedForUpdate := e.obeysStop() && s.isPausedForUpdate(e)
+	isInterruptedByUpdate := t.IsInterrupted && app.IsUpdating
+	isBeingReplaced := app.IsUpdating || app.IsRollingOut
 	switch {
-	case isPaused && !t.OverridesStop, t.IsInterrupted && app.IsUpdating:
+	case isStoppedForUpdate, isInterruptedByUpdate:
 		return AwaitsUpdate
-	case t.HasBegun || t.Kind.IsRequest():
+	case t.HasBegun, t.Kind.IsRequest():
 		return None
 	case s.IsElecting:
 		return AwaitsElection
@@ -39,32 +49,35 @@ func (s *scope) findAwaitedChange(e *entry, isPaused bool) Reason {
 		return AwaitsStrategy
 	case app.IsStopping:
 		return AwaitsStop
-	case e.traits.force == startsMissing && (app.IsUpdating || app.IsRollingOut):
+	case e.traits.force == startsMissing && isBeingReplaced:
 		return AwaitsUpdate
 	}
 	return None
 }
 
 // findObjection returns why a ticket of its kind does not start the process, or None.
-func (s *scope) findObjection(e *entry) Reason {
-	t, force := e.ticket, e.traits.force
+func (s *appDecision) findObjection(e *entry) Reason {
+	force := e.traits.force
+	// Only the force retriesServices gives a process one more try, and it gives none to a step.
+	getsNoRetry := e.IsStep || force == startsMissing
+	staysFinished := e.Phase == PhaseExited || force == startsMissing
 	switch {
-	case force == startsAll || e.isOnItsWay():
+	case force == startsAll, e.isOnItsWay():
 		return None
 	case e.IsDone:
-		if t.Kind.IsAutomatic() && !s.isKeptDown && s.preparesAtOnce(e) {
+		if s.preparesReturnedHost(e) {
 			return None
 		}
 		return Finished
 	case force >= retriesSteps:
 		return None
-	case e.Phase == PhaseFailed && (e.IsStep || force == startsMissing):
+	case e.Phase == PhaseFailed && getsNoRetry:
 		return Failed
-	case e.Want == WantFinished && (e.Phase == PhaseExited || force == startsMissing):
+	case e.Want == WantFinished && staysFinished:
 		return Finished
-	case e.Want == WantNothing && (e.IsStep || force == startsMissing):
+	case e.Want == WantNothing && getsNoRetry:
 		return NotWanted
-	case s.isKeptDown && !t.HasBegun && s.obeysStrategy(t):
+	case s.isKeptDown && s.obeysStrategy(e.ticket):
 		return StoppedByStrategy
 	case force == startsMissing:
 		return s.findWhyNotMissing(e)
@@ -72,18 +85,26 @@ func (s *scope) findObjection(e *entry) Reason {
 	return None
 }
 
+// preparesReturnedHost reports whether an automatic ticket runs a finished step again, because its node has returned.
+func (s *appDecision) preparesReturnedHost(e *entry) bool {
+	return e.ticket.Kind.IsAutomatic() && !s.isKeptDown && s.preparesAtOnce(e)
+}
+
 // findWhyNotMissing returns why a ticket with the force startsMissing leaves a desired process alone, or None.
-func (s *scope) findWhyNotMissing(e *entry) Reason {
+func (s *appDecision) findWhyNotMissing(e *entry) Reason {
+	needsUser := e.IsManualTask && e.ticket.Kind != Restored
+	// If the process was given up, a start was requested after the strategy had stopped it.
+	wasStoppedByStrategy := e.Phase == PhaseEvicted && !e.IsGivenUp
 	switch {
-	case e.isUp() || e.Phase == PhaseRestarting:
+	case e.isUp(), e.Phase == PhaseRestarting:
 		return Running
 	case e.IsDisabled:
 		return Disabled
-	case e.IsManualTask && e.ticket.Kind != Restored:
+	case needsUser:
 		return Untriggered
 	case e.IsFrozen:
 		return Frozen
-	case e.Phase == PhaseEvicted && !e.IsGivenUp && !s.continuesSequence(e):
+	case wasStoppedByStrategy && !s.continuesSequence(e):
 		return StoppedByStrategy
 	case !s.hasNode(e.Process):
 		return NoNode
@@ -93,37 +114,50 @@ func (s *scope) findWhyNotMissing(e *entry) Reason {
 
 // continuesSequence reports whether the ticket follows that of a required process, so that it continues a sequence which
 // that process may have halted.
-func (s *scope) continuesSequence(e *entry) bool {
-	return e.ticket.HasBegun || slices.ContainsFunc(s.entries, func(other entry) bool {
-		return other.HoldsUp && other.Sequence > 0 && other.Sequence < e.Sequence && other.isLive()
+func (s *appDecision) continuesSequence(e *entry) bool {
+	if e.ticket.HasBegun {
+		return true
+	}
+	return slices.ContainsFunc(s.entries, func(other entry) bool {
+		isEarlier := other.isInSequence() && other.Sequence < e.Sequence
+		return isEarlier && other.HoldsUp && other.isLive()
 	})
 }
 
 // obeysStrategy reports whether a ticket must not start an application that a failure strategy has stopped. A Created
 // ticket may start it, because an update is a user's attempt to fix the failure. A Sequence ticket may start it only if
 // none of its processes has failed or was lost.
-func (s *scope) obeysStrategy(t *Ticket) bool {
-	hasFailure := func(p *Process) bool { return p.Phase == PhaseLost || p.Phase == PhaseFailed && p.Sequence > 0 }
-	return t.Kind == Returned || t.Kind == Sequence && slices.ContainsFunc(s.app.Processes, hasFailure)
+func (s *appDecision) obeysStrategy(t *Ticket) bool {
+	switch {
+	case t.HasBegun:
+		return false
+	case t.Kind == Sequence:
+		return slices.ContainsFunc(s.app.Processes, (*Process).countsAsFailure)
+	}
+	return t.Kind == Returned
 }
 
 // isKeptDownByStrategy reports whether the strategy STOP_APPLICATION or STOP keeps the application down.
-func (s *scope) isKeptDownByStrategy() bool {
-	isActive := func(p *Process) bool {
-		isService := p.Sequence > 0 || !p.IsScheduled
-		return isService && (p.isUp() || p.Phase == PhaseStopping)
+func (s *appDecision) isKeptDownByStrategy() bool {
+	if slices.ContainsFunc(s.app.Processes, (*Process).isActiveService) {
+		return false
 	}
-	return !slices.ContainsFunc(s.app.Processes, isActive) && slices.ContainsFunc(s.app.Processes, s.stopsApplication)
+	return slices.ContainsFunc(s.app.Processes, s.stopsApplication)
 }
 
 // stopsApplication reports whether a failure strategy of p stops the whole application because p is down.
-func (s *scope) stopsApplication(p *Process) bool {
+func (s *appDecision) stopsApplication(p *Process) bool {
 	switch {
 	case !p.isDesired():
 		return false
-	case p.StopsAllOnFailedStart && (p.hasFailedToStart() || !s.hasNode(p)):
+	case p.StopsAllOnFailedStart && s.isStartingFailure(p):
 		return true
 	}
 	// If the process was given up, a start was requested after the failure.
 	return p.StopsAllOnFailure && !p.IsGivenUp
+}
+
+// isStartingFailure reports whether the starting_failure_strategy applies: p has failed to start, or has no node.
+func (s *appDecision) isStartingFailure(p *Process) bool {
+	return p.hasFailedToStart() || !s.hasNode(p)
 }

@@ -1,13 +1,17 @@
 package plan
 
 import (
+	"slices"
+
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
 // Cluster is the input of [Decide].
 type Cluster struct {
-	Nodes        []Node
+	// Nodes holds each member once, whether it is up or not.
+	Nodes []Node
+	// Applications holds each application once. Its order only breaks ties between equal values of start_sequence.
 	Applications []Application
 	// IsElecting is true while the nodes have no Master that may begin new work.
 	IsElecting bool
@@ -25,7 +29,7 @@ type Node struct {
 	Nick string
 	// Host is equal for the nodes on one machine.
 	Host string
-	// IsUp is true if the node is connected. IsAvailable is true if it also accepts new processes.
+	// IsUp is true if the node is connected. IsAvailable is true if it also accepts new processes, so it implies IsUp.
 	IsUp, IsAvailable bool
 	// ReplacedSteps lists the steps that have succeeded on the node since it started, and are missing from
 	// Process.SucceededOn because an update has replaced them.
@@ -40,9 +44,9 @@ type Application struct {
 	// Sequence is the start_sequence of the application. It is 0 if only users start the application.
 	Sequence     int
 	Distribution rules.Distribution
-	// Processes is sorted by name.
+	// Processes is sorted by name, because indexOf searches it by bisection.
 	Processes []*Process
-	// Tickets has at most one element for each process.
+	// Tickets has at most one element for each process. A ticket for a process that Processes lacks is ignored.
 	Tickets []Ticket
 	// Tried lists the processes that the present tickets have already waited for, or have caused to run. The tickets
 	// neither wait for these processes nor run them again, which prevents loops.
@@ -72,6 +76,11 @@ type Attempt struct {
 
 func (a *Application) staysTogether() bool  { return a.Distribution != rules.AllInstances }
 func (a *Application) staysOnOneNode() bool { return a.Distribution == rules.SingleInstance }
+
+// hasStartSequence reports whether the cluster starts the application by itself, which makes its steps safe to repeat.
+func (a *Application) hasStartSequence() bool { return a.Sequence > 0 }
+
+func (a *Application) hasTried(p *Process) bool { return slices.Contains(a.Tried, p.Name) }
 
 // Process holds the rules and the state of one process.
 type Process struct {
@@ -154,18 +163,60 @@ const (
 
 func (p *Process) isUp() bool { return p.Phase == PhaseStarting || p.Phase == PhaseRunning }
 
+// isInSequence reports whether the process is part of the start sequence of its application.
+func (p *Process) isInSequence() bool { return p.Sequence > 0 }
+
 // isOnItsWay reports whether a process is up but not ready: it is starting, or it is a step that has not exited.
 func (p *Process) isOnItsWay() bool {
-	return p.Phase == PhaseStarting || p.Phase == PhaseRunning && p.IsStep
+	if p.IsStep {
+		return p.isUp()
+	}
+	return p.Phase == PhaseStarting
+}
+
+// isReady reports whether the start sequence may continue after the process: it is a service that is RUNNING, or it
+// has finished and no new run of it is deferred.
+func (p *Process) isReady() bool {
+	if p.isUp() {
+		return !p.isOnItsWay()
+	}
+	return p.HasDoneItsWork() && p.Want != WantDeferred
+}
+
+// isActiveService reports whether the process is up or stopping, and is not a job outside the start sequence.
+func (p *Process) isActiveService() bool {
+	isService := p.isInSequence() || !p.IsScheduled
+	isActive := p.isUp() || p.Phase == PhaseStopping
+	return isService && isActive
 }
 
 // isDesired reports whether the process should run.
 func (p *Process) isDesired() bool {
-	return (p.Want == WantRun || p.Want == WantDeferred) && !p.IsDone && !p.IsDisabled
+	switch p.Want {
+	case WantRun, WantDeferred:
+		return !p.IsDone && !p.IsDisabled
+	}
+	return false
 }
 
 // isMissing reports whether the process should run and does not. A step whose new run was deferred counts too.
-func (p *Process) isMissing() bool { return (p.isDesired() || p.Want == WantDeferred) && !p.isUp() }
+func (p *Process) isMissing() bool {
+	if p.isUp() {
+		return false
+	}
+	return p.isDesired() || p.Want == WantDeferred
+}
+
+// hasEndedWithNode reports whether the node of the last run was lost, was shut down or has restarted.
+func (p *Process) hasEndedWithNode() bool { return p.Phase == PhaseLost || p.Phase == PhaseForgotten }
+
+// countsAsFailure reports whether the process was lost, or has failed within the start sequence.
+func (p *Process) countsAsFailure() bool {
+	if p.Phase == PhaseFailed {
+		return p.isInSequence()
+	}
+	return p.Phase == PhaseLost
+}
 
 func (p *Process) isStoppedByUser() bool { return p.Want == WantStop || p.Want == WantPause }
 

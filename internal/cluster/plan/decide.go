@@ -27,7 +27,7 @@ func listVerdicts(c *Cluster, queues map[string]queueHead) (verdicts []Verdict) 
 		}
 	}
 	verdicts = slices.Grow(verdicts, size)
-	visitApplications(c, queues, func(s *scope) {
+	visitApplications(c, queues, func(s *appDecision) {
 		for i := range s.entries {
 			s.entries[i].verdict.Process = s.entries[i].Process
 			verdicts = append(verdicts, s.entries[i].verdict)
@@ -44,7 +44,7 @@ func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Name
 		return nil
 	}
 	obstacles := map[process.Namespec][]Obstacle{}
-	visitApplications(c, findQueueHeads(c.Applications), func(s *scope) {
+	visitApplications(c, findQueueHeads(c.Applications), func(s *appDecision) {
 		if len(s.entries) == 0 {
 			s.loadEntries()
 		}
@@ -66,7 +66,7 @@ func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Name
 }
 
 // visitApplications decides about each application in start order, and passes it to visit.
-func visitApplications(c *Cluster, queues map[string]queueHead, visit func(*scope)) {
+func visitApplications(c *Cluster, queues map[string]queueHead, visit func(*appDecision)) {
 	d := &decision{Cluster: c, nodes: make(map[string]*Node, len(c.Nodes)), queues: queues}
 	for i := range c.Nodes {
 		d.nodes[c.Nodes[i].ID] = &c.Nodes[i]
@@ -111,38 +111,44 @@ func AtRest(p *Process) Verdict {
 // decision holds the state of one call of Decide.
 type decision struct {
 	*Cluster
+	// nodes points into Cluster.Nodes, by ID. It is nil for an ID that is not a member.
 	nodes map[string]*Node
 	// queues holds, for each node, the start of a whole application that is first in that node's queue.
 	queues map[string]queueHead
-	// earlier summarizes the applications that come before the present one.
+	// earlier summarizes the applications that come before the present one. They have their verdicts, and none of
+	// them has the same start_sequence as the present one.
 	earlier earlierApplications
 }
 
-// scope is one application within a decision.
-type scope struct {
+// appDecision is the part of a decision that concerns one application.
+type appDecision struct {
 	*decision
 	app *Application
 	// entries is sorted by position. It is empty if the application needs no decision.
 	entries []entry
-	// steps points to the entries of the steps.
+	// steps points to the entries of the steps, in the same order. Hence entries is not sorted again.
 	steps []*entry
 	// isUp is true if any process is starting or running.
 	isUp bool
-	// home is a node on which an application that stays together is up, or nil.
+	// home is an available node on which an application that stays together is up. It is nil for other applications.
 	home *Node
 	// isKeptDown is true if a failure strategy keeps the application down.
 	isKeptDown bool
-	// repeats lists the steps that must run again before the application starts from nothing.
+	// repeats lists the steps that must run again before the application starts from nothing. It is empty if isUp
+	// is true.
 	repeats []StepRun
 }
 
-// entry is a process with its ticket, which may be nil, and its verdict.
+// entry is a process with its ticket and its verdict.
 type entry struct {
 	*Process
-	ticket   *Ticket
-	traits   traits
+	// ticket is nil if no node holds a ticket for the process. Then traits is zero.
+	ticket *Ticket
+	traits traits
+	// position is the place in the start order. It differs from Sequence only if the process has no start_sequence.
 	position int
-	verdict  Verdict
+	// verdict is final for the entries before the one that is being judged. The others have only the result of admit.
+	verdict Verdict
 }
 
 // isLive reports whether the entry has a ticket that is neither withdrawn nor dormant. Other tickets wait only for live
@@ -159,8 +165,8 @@ func (a *Application) needsDecision() bool {
 	return len(a.Tickets) > 0 || slices.ContainsFunc(a.Processes, (*Process).isMissing)
 }
 
-func (d *decision) decideApplication(app *Application) *scope {
-	s := &scope{decision: d, app: app}
+func (d *decision) decideApplication(app *Application) *appDecision {
+	s := &appDecision{decision: d, app: app}
 	if !app.needsDecision() {
 		return s
 	}
@@ -189,7 +195,7 @@ func (d *decision) decideApplication(app *Application) *scope {
 }
 
 // loadEntries sets the fields entries, steps, isUp and home. It returns the entries, grouped by position.
-func (s *scope) loadEntries() [][]entry {
+func (s *appDecision) loadEntries() [][]entry {
 	s.entries = listEntries(s.app)
 	groups := groupByPosition(s.entries, func(e entry) int { return e.position })
 	for i := range s.entries {
@@ -203,7 +209,7 @@ func (s *scope) loadEntries() [][]entry {
 }
 
 // judgeTicket returns the verdict for a ticket that has passed admit.
-func (s *scope) judgeTicket(e *entry, before *predecessors) Verdict {
+func (s *appDecision) judgeTicket(e *entry, before *predecessors) Verdict {
 	if v := before.checkHalts(e); v.objects() {
 		return v
 	}
@@ -216,11 +222,12 @@ func (s *scope) judgeTicket(e *entry, before *predecessors) Verdict {
 	if v := before.checkOrder(e); v.objects() {
 		return v
 	}
+	// Releases up to 0.6 report the leftover of a killed daemon like any other process that is stopping.
+	mayHaveLeftover := e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic()
 	switch {
 	case e.isUp():
 		return Verdict{Act: Follow, Reason: Running}
-	case e.HasLeftover, e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic():
-		// Releases up to 0.6 report the leftover of a killed daemon like any other process that is stopping.
+	case e.HasLeftover, mayHaveLeftover:
 		return waitFor(StillStopping, nil)
 	case e.Phase == PhaseStopping:
 		return withdraw(StillStopping)
@@ -232,27 +239,28 @@ func (s *scope) judgeTicket(e *entry, before *predecessors) Verdict {
 
 // judgeWithoutTicket returns the verdict for a process without a ticket. If the process is missing, the reason is the
 // one that a ticket of the kind Returned would get.
-func (s *scope) judgeWithoutTicket(e *entry, before *predecessors) Verdict {
+func (s *appDecision) judgeWithoutTicket(e *entry, before *predecessors) Verdict {
 	v := AtRest(e.Process)
-	isDeferred := e.Want == WantDeferred
 	switch {
 	case !e.isMissing():
 		return v
 	case e.IsFrozen:
 		v.Reason = Frozen
-	case isDeferred && before.unready != nil:
-		return Verdict{Act: Wait, Reason: Halted, Blocker: before.unready}
-	case isDeferred && e.NeedsLease && !s.HasMajority:
-		return waitFor(NoMajority, nil)
-	case isDeferred:
-		return Verdict{Act: Start}
-	default:
+		return v
+	case e.Want != WantDeferred:
 		return s.explainMissing(e, before)
+	case before.unready != nil:
+		return Verdict{Act: Wait, Reason: Halted, Blocker: before.unready}
+	case s.lacksMajority(e):
+		return waitFor(NoMajority, nil)
 	}
-	return v
+	return Verdict{Act: Start}
 }
 
-func (s *scope) explainMissing(e *entry, before *predecessors) Verdict {
+// lacksMajority reports whether the process needs a lease, which this side of a network partition cannot grant.
+func (d *decision) lacksMajority(e *entry) bool { return e.NeedsLease && !d.HasMajority }
+
+func (s *appDecision) explainMissing(e *entry, before *predecessors) Verdict {
 	trial := entry{Process: e.Process, ticket: &Ticket{Kind: Returned}, traits: kinds[Returned], position: e.position}
 	reason := s.findObjection(&trial)
 	if reason == None {

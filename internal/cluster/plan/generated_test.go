@@ -92,7 +92,7 @@ func (g generator) ticket(p *Process, event Ticket) Ticket {
 	if t.Kind == Step && !p.IsStep {
 		t.Kind = Failover
 	}
-	t.IsRepeat = p.IsDone && (t.Kind.IsAutomatic() || t.Kind == Step) || t.Kind == Step && p.isHostStep()
+	t.IsRepeat = (p.IsDone && (t.Kind.IsAutomatic() || t.Kind == Step)) || (t.Kind == Step && p.isHostStep())
 	if g.oneIn(2) {
 		t.Node = p.Nodes[0]
 	}
@@ -176,7 +176,7 @@ func listRequiredHostSteps(c *Cluster, p *Process) (steps []*Process) {
 	for i, app := range c.Applications {
 		isEarlierApplication := Position(app.Sequence) < Position(c.Applications[own].Sequence)
 		for _, step := range app.Processes {
-			isEarlier := isEarlierApplication || i == own && step.Sequence < p.Sequence
+			isEarlier := isEarlierApplication || (i == own && step.Sequence < p.Sequence)
 			if isEarlier && step.isHostStep() && step.HoldsUp {
 				steps = append(steps, step)
 			}

@@ -8,14 +8,18 @@ import "slices"
 
 // findHostStepRunner is findRunner for a host step. It returns a drained node if the host has no other node that may
 // run the step, because the host still lacks the step.
-func (s *scope) findHostStepRunner(step *Process, n *Node) (runner *Node) {
+func (s *appDecision) findHostStepRunner(step *Process, n *Node) (runner *Node) {
 	for _, id := range step.Nodes {
 		m := s.nodes[id]
-		switch {
-		case m == nil || !m.IsUp || m.Host != n.Host:
-		case hasSucceededOn(step, m):
+		if !m.isUpOnHostOf(n) {
+			continue
+		}
+		if hasSucceededOn(step, m) {
 			return nil
-		case runner == nil, m.IsAvailable && (m == n || !runner.IsAvailable):
+		}
+		// An available node is preferred to a drained one, and among the available nodes n itself is preferred.
+		isBetter := m == n || !runner.isAvailable()
+		if runner == nil || (m.IsAvailable && isBetter) {
 			runner = m
 		}
 	}
@@ -23,19 +27,22 @@ func (s *scope) findHostStepRunner(step *Process, n *Node) (runner *Node) {
 }
 
 // judgeHostStep returns what an earlier host step means for a host on which it has not succeeded.
-func (s *scope) judgeHostStep(e, step *entry, runner *Node) Reason {
+func (s *appDecision) judgeHostStep(e, step *entry, runner *Node) Reason {
 	hasFailedAttempt := func(id string) bool {
 		return slices.Contains(s.app.FailedAttempts, Attempt{Step: step.Name, Node: id})
 	}
 	isRunningThere := slices.Contains(step.UpOn, runner.ID) && step.isLive()
-	hasFailed := hasFailedAttempt(runner.ID) || slices.Contains(step.FailedOn, runner.ID) && !e.ticket.retriesHostSteps()
+	formerFailureCounts := slices.Contains(step.FailedOn, runner.ID) && !e.ticket.retriesHostSteps()
+	hasFailed := hasFailedAttempt(runner.ID) || formerFailureCounts
 	// A run that has outlasted its deadline keeps the step from all other nodes too.
 	isStuck := !step.isLive() && slices.ContainsFunc(step.UpOn, hasFailedAttempt)
-	cannotRun := !isRunningThere && (hasFailed || isStuck || !runner.IsAvailable)
 	switch {
-	case cannotRun && step.HoldsUp:
-		return StepFailed
-	case cannotRun:
+	case isRunningThere:
+		return awaitOrPromote(step, false)
+	case hasFailed, isStuck, !runner.IsAvailable: // The step cannot run on this host.
+		if step.HoldsUp {
+			return StepFailed
+		}
 		return None
 	case step.isLive():
 		return awaitOrPromote(step, false)

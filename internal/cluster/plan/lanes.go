@@ -27,14 +27,15 @@ type earlierApplications struct {
 	// start, repair and update hold the first process with a live ticket, with a repair that makes progress, and with
 	// an update that makes progress. Each may be nil.
 	start, repair, update *Process
-	awaitsStrategy        bool
+	// awaitsStrategy is true if a failure strategy has yet to stop or restart one of the applications.
+	awaitsStrategy bool
 	// steps lists the pinned steps and the host steps, which prepare their hosts for the later applications too.
 	steps []*entry
 }
 
 // add records an application whose processes have their verdicts.
-func (a *earlierApplications) add(s *scope) {
-	if s.app.Sequence <= 0 {
+func (a *earlierApplications) add(s *appDecision) {
+	if !s.app.hasStartSequence() {
 		return
 	}
 	a.awaitsStrategy = a.awaitsStrategy || s.app.AwaitsStrategy
@@ -44,8 +45,10 @@ func (a *earlierApplications) add(s *scope) {
 			continue
 		}
 		noteFirst(&a.start, e, true)
-		noteFirst(&a.repair, e, e.traits.lane == repairLane && s.makesProgress(e))
-		noteFirst(&a.update, e, e.traits.lane == updateLane && s.makesProgress(e))
+		if s.makesProgress(e) {
+			noteFirst(&a.repair, e, e.traits.lane == repairLane)
+			noteFirst(&a.update, e, e.traits.lane == updateLane)
+		}
 	}
 	if slices.ContainsFunc(s.app.Processes, (*Process).preparesHosts) {
 		a.steps = append(a.steps, s.listStepsForLaterApplications()...)
@@ -54,7 +57,7 @@ func (a *earlierApplications) add(s *scope) {
 
 // makesProgress reports whether a live ticket will end within the time limits of its program. A step, or a wait for an
 // update lock, a lease or a dependency, can last indefinitely.
-func (s *scope) makesProgress(e *entry) bool {
+func (s *appDecision) makesProgress(e *entry) bool {
 	switch {
 	case e.verdict.Reason == AwaitsStop:
 		return !s.app.IsLocked
@@ -68,7 +71,7 @@ func (s *scope) makesProgress(e *entry) bool {
 }
 
 // checkOtherApplications makes a ticket wait for the applications that come first in its lane.
-func (s *scope) checkOtherApplications(e *entry) Verdict {
+func (s *appDecision) checkOtherApplications(e *entry) Verdict {
 	if e.ticket.HasBegun {
 		return Verdict{}
 	}
@@ -101,12 +104,15 @@ type queueHead struct {
 	process *Process
 }
 
+// isInQueue reports whether the ticket is part of a user's start of a whole application. A restart does not queue.
+func (t *Ticket) isInQueue() bool { return t.Kind == Whole && !t.IsRepair }
+
 func findQueueHeads(apps []Application) map[string]queueHead {
 	heads := map[string]queueHead{}
 	for i := range apps {
 		for j := range apps[i].Tickets {
 			t := &apps[i].Tickets[j]
-			if t.Kind != Whole || t.IsRepair {
+			if !t.isInQueue() {
 				continue
 			}
 			index, isKnown := apps[i].indexOf(t.Process.Process)

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -33,38 +32,63 @@ type predecessors struct {
 }
 
 // add records a process that has its verdict.
-func (b *predecessors) add(s *scope, e *entry) {
-	if e.Sequence <= 0 {
-		if e.isLive() && b.unsequenced[e.ticket.Kind] == nil {
-			if b.unsequenced == nil {
-				b.unsequenced = map[Kind]*Process{}
-			}
-			b.unsequenced[e.ticket.Kind] = e.Process
-		}
+func (b *predecessors) add(s *appDecision, e *entry) {
+	if !e.isInSequence() {
+		b.addUnsequenced(e)
 		return
 	}
-	hasFinished := !e.isUp() && e.HasDoneItsWork() && e.Want != WantDeferred
-	isReady := hasFinished || e.Phase == PhaseRunning && !e.IsStep
+	holdsBackSequence := e.HoldsUp && !e.isReady()
 	resumesNow := e.ticket == nil && e.verdict.Act == Start
 	barsOnlyItsHost := e.isHostStep() && e.Phase == PhaseFailed
-	noteFirst(&b.unready, e, e.HoldsUp && !isReady && !resumesNow && !barsOnlyItsHost)
+	noteFirst(&b.unready, e, holdsBackSequence && !resumesNow && !barsOnlyItsHost)
 	switch {
-	case e.isLive() && e.isPreparation():
-		noteFirst(&b.preparation, e, true)
 	case e.isLive():
-		noteFirst(&b.ticket, e, true)
-		noteFirst(&b.promptTicket, e, e.verdict.Reason != AwaitsApplication || e.traits.lane == repairLane)
+		b.addTicket(e)
 	case e.isOnItsWay():
-		isNew := !slices.Contains(s.app.Tried, e.Name)
-		noteFirst(&b.onItsWay, e, isNew)
-		noteFirst(&b.requiredStep, e, isNew && e.IsStep && e.HoldsUp)
+		if !s.app.hasTried(e.Process) {
+			noteFirst(&b.onItsWay, e, true)
+			noteFirst(&b.requiredStep, e, e.IsStep && e.HoldsUp)
+		}
 	case e.isHostStep():
 		// The step halts nothing. checkHosts keeps the later processes from the hosts that lack it.
-	case e.HoldsUp && !isReady && e.Phase != PhaseStopping:
-		noteFirst(&b.failed, e, e.Phase == PhaseFailed || e.Shown == process.Fatal)
-		noteFirst(&b.missing, e, e.isDesired() || e.IsStep && e.isStoppedByUser())
-		noteFirst(&b.unfinishedStep, e, e.IsStep)
-		noteFirst(&b.failedUntiedStep, e, e.IsStep && e.Phase == PhaseFailed && !s.app.isTied(e.Process))
+	case e.Phase == PhaseStopping:
+		// The process is not down yet.
+	case holdsBackSequence:
+		b.addDown(s.app, e)
+	}
+}
+
+// addUnsequenced records a process without a start_sequence.
+func (b *predecessors) addUnsequenced(e *entry) {
+	if !e.isLive() {
+		return
+	}
+	if b.unsequenced == nil {
+		b.unsequenced = map[Kind]*Process{}
+	}
+	b.unsequenced[e.ticket.Kind] = cmp.Or(b.unsequenced[e.ticket.Kind], e.Process)
+}
+
+// addTicket records a process with a live ticket.
+func (b *predecessors) addTicket(e *entry) {
+	if e.isPreparation() {
+		noteFirst(&b.preparation, e, true)
+		return
+	}
+	isPrompt := e.verdict.Reason != AwaitsApplication || e.traits.lane == repairLane
+	noteFirst(&b.ticket, e, true)
+	noteFirst(&b.promptTicket, e, isPrompt)
+}
+
+// addDown records a required process that is down, and has no live ticket.
+func (b *predecessors) addDown(app *Application, e *entry) {
+	hasFailed := e.Phase == PhaseFailed || e.Shown == process.Fatal
+	noteFirst(&b.failed, e, hasFailed)
+	noteFirst(&b.missing, e, e.isDesired())
+	if e.IsStep {
+		noteFirst(&b.missing, e, e.isStoppedByUser())
+		noteFirst(&b.unfinishedStep, e, true)
+		noteFirst(&b.failedUntiedStep, e, e.Phase == PhaseFailed && !app.isTied(e.Process))
 	}
 }
 
@@ -84,7 +108,7 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 	case neverHalts:
 	case haltsAtSteps:
 		blocker = b.unfinishedStep
-		if e.Phase == PhaseLost || e.Phase == PhaseForgotten {
+		if e.hasEndedWithNode() {
 			// The process was running, so only a step that has failed since its start halts it. A tied step only keeps
 			// it from that step's host.
 			blocker = b.failedUntiedStep
@@ -97,7 +121,8 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 	case haltsAtMissing:
 		blocker = b.missing
 	}
-	if blocker == nil || e.isUp() || e.Sequence <= 0 {
+	canBeHalted := e.isInSequence() && !e.isUp()
+	if blocker == nil || !canBeHalted {
 		return Verdict{}
 	}
 	return Verdict{Act: Withdraw, Reason: Halted, Blocker: blocker}
@@ -109,8 +134,9 @@ func (b *predecessors) checkOrder(e *entry) Verdict {
 		return Verdict{}
 	}
 	blocker := b.ticket
-	// A repair must not wait for an earlier ticket that in turn waits for another application.
-	if e.traits.lane == repairLane || e.ticket.Kind == Single {
+	// A repair or the start of a single process does not wait for a ticket that in turn waits for another application.
+	isUrgent := e.traits.lane == repairLane || e.ticket.Kind == Single
+	if isUrgent {
 		blocker = b.promptTicket
 	}
 	if e.traits.lane == coldLane {
@@ -123,7 +149,7 @@ func (b *predecessors) checkOrder(e *entry) Verdict {
 	case awaitsAll:
 		blocker = cmp.Or(b.onItsWay, blocker)
 	}
-	if e.Sequence > 0 {
+	if e.isInSequence() {
 		blocker = cmp.Or(b.unsequenced[e.ticket.Kind], blocker)
 	}
 	if blocker == nil {
@@ -136,5 +162,8 @@ func (b *predecessors) checkOrder(e *entry) Verdict {
 
 // hasFailedToStart reports whether the starting failure strategy applies to the last run of the process.
 func (p *Process) hasFailedToStart() bool {
-	return p.Phase == PhaseFailed && (p.Shown == process.Fatal || p.IsStep)
+	if p.Phase != PhaseFailed {
+		return false
+	}
+	return p.Shown == process.Fatal || p.IsStep
 }

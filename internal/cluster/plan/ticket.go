@@ -1,6 +1,10 @@
 package plan
 
-import "github.com/supvisors/supvisors/internal/process"
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
 
 // A Ticket says that the start of a process is wanted. It lasts until the process is ready, or until the start has
 // failed or was withdrawn. Nodes send tickets to each other, and hand them over in an upgrade.
@@ -42,8 +46,9 @@ type Ticket struct {
 	IsUnderWay bool `json:"under_way,omitempty"`
 }
 
-// Kind says which event has issued a ticket. If a node gets a second ticket for a process, it keeps the one with the
-// higher Kind, except that a new request always wins. The numbers are part of the protocol between nodes.
+// Kind says which event has issued a ticket. The numbers are part of the protocol between nodes, and mean nothing else:
+// byPriority ranks the kinds, and the methods of Kind classify them. A node cannot rank or classify a kind that its
+// release lacks, so a new kind may be issued only when all nodes know it.
 type Kind int
 
 // The kinds of tickets that the cluster issues by itself.
@@ -68,6 +73,18 @@ const (
 	Whole    Kind = 140 // A user starts or restarts the whole application.
 	Rerun    Kind = 150 // A user repeats the automatic start of the applications.
 )
+
+// byPriority lists all kinds, from the lowest priority to the highest.
+var byPriority = []Kind{
+	Returned, Restored, Created, Sequence, Rebuild, Deferred, Step, Failover, Drain,
+	Rollout, Single, Group, Complete, Whole, Rerun,
+}
+
+// Outranks reports whether k has a higher priority than other. If a node gets a second ticket for a process whose start
+// it has not ordered yet, it keeps the first ticket only if that outranks the second, and the second is not a request.
+func (k Kind) Outranks(other Kind) bool {
+	return slices.Index(byPriority, k) > slices.Index(byPriority, other)
+}
 
 // A force says which processes a ticket starts in spite of their last run. Each level includes those before it.
 type force int
@@ -117,6 +134,7 @@ type traits struct {
 	runsSteps bool
 }
 
+// kinds has a row for each element of byPriority.
 var kinds = map[Kind]traits{
 	Returned: {lane: coldLane, force: startsMissing, waitPolicy: awaitsAll, halt: haltsAtMissing, restores: true},
 	Restored: {lane: coldLane, force: startsMissing, waitPolicy: awaitsAll, halt: haltsAtMissing, restores: true},
@@ -143,11 +161,13 @@ func (t *Ticket) traits() traits {
 	if t.IsRepair {
 		result.lane = repairLane
 	}
-	if t.IsResumed && result.waitPolicy == awaitsAll {
+	resumesSequence := t.IsResumed && result.waitPolicy == awaitsAll
+	if resumesSequence {
 		result.halt = max(result.halt, haltsAtFailures)
 	}
-	if t.IsRetry || t.IsInterrupted {
-		// The ticket has had its turn, so neither its own failure nor the state of earlier processes ends it.
+	hasHadItsTurn := t.IsRetry || t.IsInterrupted
+	if hasHadItsTurn {
+		// Neither the failure of its own process nor the state of earlier processes ends such a ticket.
 		result.force = startsAll
 		result.waitPolicy = awaitsNothing
 		result.halt = neverHalts
@@ -157,11 +177,30 @@ func (t *Ticket) traits() traits {
 }
 
 // IsRequest reports whether requests issue tickets of this kind. That includes Whole, even for RESTART_APPLICATION.
-func (k Kind) IsRequest() bool { return k >= Rollout }
+func (k Kind) IsRequest() bool {
+	switch k {
+	case Rollout, Single, Group, Complete, Whole, Rerun:
+		return true
+	}
+	return false
+}
 
-// IsAutomatic reports whether the kind is one of Returned to Sequence. Such tickets only restore the desired state,
-// so they wait for everything else that is changing their application. A failover is not automatic in this sense.
-func (k Kind) IsAutomatic() bool { return k <= Sequence }
+// IsAutomatic reports whether tickets of this kind only restore the desired state. Such tickets wait for everything
+// else that is changing their application. A failover is not automatic in this sense.
+func (k Kind) IsAutomatic() bool { return k.IsSpeculative() || k == Sequence }
+
+// IsSpeculative reports whether tickets of this kind are issued in case their process is missing. Most of them end at
+// their first verdict.
+func (k Kind) IsSpeculative() bool {
+	switch k {
+	case Returned, Restored, Created:
+		return true
+	}
+	return false
+}
+
+// MayBeDormant reports whether the ticket is automatic, and its sequence has not begun; see Verdict.IsDormant.
+func (t *Ticket) MayBeDormant() bool { return t.Kind.IsAutomatic() && !t.HasBegun }
 
 // IsCold reports whether the ticket waits for all starts of the earlier applications, as in a cold start.
 func (t *Ticket) IsCold() bool { return t.traits().lane == coldLane }
@@ -190,5 +229,5 @@ func (t *Ticket) YieldsTo(other *Ticket) bool {
 	case t.Kind.IsRequest():
 		return false
 	}
-	return other.IsUnderWay || other.Kind > t.Kind
+	return other.IsUnderWay || other.Kind.Outranks(t.Kind)
 }

@@ -10,14 +10,14 @@ type Verdict struct {
 	Process *Process
 	Act     Act
 	Reason  Reason
-	// Blocker is the process that the reason names, or nil.
+	// Blocker is the process that the reason names. It is nil unless the comment of the Reason mentions it.
 	Blocker *Process
 	// Node is the node that the reason names, or nil.
 	Node *Node
 	// StepNode is the node that can run the step Blocker on the host of Node, or nil.
 	StepNode *Node
 	// IsDormant is true if an automatic ticket waits for something else to finish changing its application. Nothing
-	// waits for such a ticket, and it does not count as work in progress.
+	// waits for such a ticket, and it does not count as work in progress. Act is then Wait.
 	IsDormant bool
 
 	// IsUnwatched is true if the ticket waits for a Blocker that is starting without a ticket. The owner then issues a
@@ -185,4 +185,7 @@ func waitFor(reason Reason, blocker *Process) Verdict {
 func (v *Verdict) objects() bool { return v.Reason != None }
 
 // isPassiveWait reports whether the ticket waits, and its owner issues no ticket for the blocker.
-func (v *Verdict) isPassiveWait() bool { return v.Act == Wait && len(v.Steps) == 0 && !v.IsUnwatched }
+func (v *Verdict) isPassiveWait() bool {
+	asksForTicket := len(v.Steps) > 0 || v.IsUnwatched
+	return v.Act == Wait && !asksForTicket
+}
