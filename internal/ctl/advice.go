@@ -18,8 +18,8 @@ type adviceLog struct {
 	failedStarts []string
 	// updatedGroups names the groups that update has added or changed.
 	updatedGroups []string
-	// foundChanges is set if the daemon has read its files again, and has found a difference.
-	foundChanges bool
+	// hasReloaded is set if the daemon has read its files again, and foundChanges if it has found a difference in them.
+	hasReloaded, foundChanges bool
 }
 
 func (l *adviceLog) record(change func()) {
@@ -41,9 +41,12 @@ func (l *adviceLog) recordFailedStart(name string) {
 }
 
 func (l *adviceLog) recordReload(found changes) {
-	if len(found.added)+len(found.changed)+len(found.removed) > 0 {
-		l.record(func() { l.foundChanges = true })
-	}
+	l.record(func() {
+		l.hasReloaded = true
+		if len(found.added)+len(found.changed)+len(found.removed) > 0 {
+			l.foundChanges = true
+		}
+	})
 }
 
 func (l *adviceLog) recordUpdate(found changes) {

@@ -60,7 +60,7 @@ func (c *control) reload(ctx context.Context, method string, group ...any) (chan
 // deploy if the current folder has an app file. Otherwise it suggests apply if the daemon has found no change.
 func adviseOnUnreadFiles(_ context.Context, c *control, in *invocation) {
 	app := readFolderApp()
-	foundNothing := c.advice != nil && !c.advice.foundChanges && c.exitStatus == exitSuccess
+	foundNothing := c.advice != nil && c.advice.hasReloaded && !c.advice.foundChanges && c.exitStatus == exitSuccess
 	switch {
 	case app != "" && (len(in.names) == 0 || slices.Contains(in.names, app)):
 		c.advisef("%s does not read ./%s. To apply that file to %s, write: deploy", in.name, config.AppFile, app)

@@ -31,6 +31,11 @@ write_worker 2000
 ends_with 0 'apply FOLDER' ctl_on_terminal update
 ends_with 0 'apply FOLDER' ctl_on_terminal reread
 ends_with 0 '^$' ctl update
+cp s.conf valid.conf
+printf '[program:typo]\ncommand=sleep 1\nstartsecs=abc\n' >>s.conf
+said=$(ctl_on_terminal update)
+[[ $said == *CANT_REREAD* && $said != *'apply FOLDER'* ]] || wrong "update blames the set for an error in the daemon's file: $said"
+mv valid.conf s.conf
 apply programs/
 soon sleeps 2000 || timed_out "apply has not changed the worker"
 
