@@ -277,8 +277,33 @@ func (d *drainer) predictDrain(ctx context.Context, t topology.Target, begun beg
 	if begun.previous != nil && len(begun.previous.FailedSpares) > 0 {
 		d.awaitAttempt(ctx, t, begun)
 	}
-	processes := append(d.locateMoved(ctx, t, begun.names), d.locateReplicas(ctx, t, begun.names, false)...)
+	processes := d.locateMoved(ctx, t, begun.names)
+	for i, p := range processes {
+		if to := d.predictBegunMove(ctx, t, p); to != "" {
+			processes[i].Node, processes[i].Reason = to, ""
+		}
+	}
+	processes = append(processes, d.locateReplicas(ctx, t, begun.names, false)...)
 	return ops.NodeChange{Node: t.Name, State: nodeDraining, Processes: processes, Attempt: begun.attempt}
+}
+
+// predictBegunMove returns the nick of the node that is expected to start a process which the drain has already
+// stopped. It returns "" if the process runs, has failed, or cannot start anywhere.
+func (d *drainer) predictBegunMove(ctx context.Context, t topology.Target, located ops.ProcessChange) string {
+	view := d.deps.Cluster.View()
+	p := view.Process(process.ParseNamespec(located.Name))
+	if p == nil || located.Node != "" {
+		return ""
+	}
+	hasFailed := p.Shown == process.Exited || p.Shown == process.Fatal || p.Reason != ""
+	if hasFailed || view.Verdict(p).Blocker != nil {
+		return ""
+	}
+	to, _ := d.predictMove(ctx, view, t, p)
+	if n := view.Instance(to); n != nil {
+		return n.Nick
+	}
+	return ""
 }
 
 // notMovedReason is the reason for a process that could leave a drained node, but is still there.

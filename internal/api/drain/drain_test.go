@@ -1,6 +1,7 @@
 package drain
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -47,5 +48,41 @@ func TestDrainOmitsFinishedStep(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// placingWorld is a worldWithApplication that predicts a start on the given node, or on no node if that is "".
+type placingWorld struct {
+	worldWithApplication
+	node string
+}
+
+func (w placingWorld) Ask(_ context.Context, r cluster.Request) (any, error) {
+	name := process.ParseNamespec(r.(cluster.WhatIf).Processes[0])
+	return []cluster.PredictedStart{{Namespec: name, Node: w.node}}, nil
+}
+
+func TestDrainWithoutWaitingPredictsBegunMove(t *testing.T) {
+	for _, test := range []struct {
+		name      string
+		state     process.State
+		predicted string
+		want      ops.ProcessChange
+	}{
+		{"between the stop and the start", process.Stopped, "h1:1", ops.ProcessChange{Name: "shop:web", Node: "n1"}},
+		{"without another node", process.Stopped, "", ops.ProcessChange{Name: "shop:web", Reason: "it is STOPPED"}},
+		{"after a failed start", process.Fatal, "h1:1", ops.ProcessChange{Name: "shop:web", Reason: "it is FATAL"}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			web := &cluster.ProcessView{Namespec: process.ParseNamespec("shop:web"), State: test.state, Shown: test.state}
+			app := &cluster.ApplicationView{Name: "shop", Processes: []*cluster.ProcessView{web}}
+			world := worldWithApplication{scriptedCluster: &scriptedCluster{}, application: app}
+			d := &drainer{deps: Deps{Cluster: placingWorld{worldWithApplication: world, node: test.predicted}}}
+			target := topology.Target{Identifier: "h2:1", Name: "n2"}
+			got := d.predictDrain(t.Context(), target, begunDrain{names: []string{"shop:web"}}).Processes
+			if !slices.Equal(got, []ops.ProcessChange{test.want}) {
+				t.Errorf("predictDrain reports %+v, want %+v", got, test.want)
+			}
+		})
 	}
 }
