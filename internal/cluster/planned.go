@@ -15,14 +15,15 @@ import (
 type returnResults map[process.Namespec]bool
 
 // IsTakenAway reports whether a user has drained, shut down or restarted the node. It returns false for a drained node
-// that has then died, because a drain leaves pinned programs running.
+// that has then died, because a drain leaves pinned programs running. A node that was shut down stays taken away after
+// it is overdue, so that its alert is not delayed twice. A node that fails to return from a restart does not.
 func (n *InstanceView) IsTakenAway() bool {
 	switch n.DownReason.Kind {
 	case Present:
 		return n.KeepUnmovable || n.Shutdown != nil
 	case WasShutDown, WasRestarted:
 		return true
-	case WasLost: // The delay of the alert ends when a node that was shut down becomes overdue, and must not begin anew.
+	case WasLost:
 		return n.Shutdown != nil && !n.Shutdown.Restart
 	}
 	return false

@@ -13,8 +13,9 @@ type WhatIfDrained struct {
 	On   bool
 	// Others lists the nodes that the same command drains. The prediction for replicas ignores them.
 	Others []string
-	// PrefersRepeats assumes that the Master prefers the nodes on which no step has succeeded, if its order of the nodes
-	// is unknown. Each node orders the discovered nodes in its own way, and no step is repeated where it has succeeded.
+	// PrefersRepeats predicts the worst case, because a follower does not know the Master's order of the discovered
+	// nodes. It assumes that the Master prefers the nodes on which no step has succeeded, where steps have to run again.
+	// It has no effect on the Master, or if no node was discovered.
 	PrefersRepeats bool
 	// ListsStaying adds a Move for each replica that cannot leave the node. Its From and To are that node.
 	ListsStaying bool

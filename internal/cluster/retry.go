@@ -132,8 +132,9 @@ func (c *Core) giveUpStart(t *ticket, rejected rejections) {
 }
 
 // clearNeedlessFailures is called when a process starts on n. A required step before it may be shown as FATAL because
-// its repetition has found no node. If the step has succeeded on n, the application goes on with that run, and no later
-// start would clear the failure. A step with the step_scope CLUSTER keeps it, because that step should have run again.
+// its repetition has found no node. If the step has succeeded on n, the application relies on that earlier run, and
+// no later start would clear the failure. A step with the step_scope CLUSTER keeps its failure, because that step
+// should have run again.
 func (c *Core) clearNeedlessFailures(later *proc, n *node) {
 	for _, f := range c.self.forced {
 		step := c.find(f.Namespec)

@@ -14,8 +14,9 @@ import (
 // blockedStart is a start that has failed because it waits for a managed process.
 type blockedStart struct {
 	wait func(context.Context) error
-	// report reports the final result, and failure is the text of the first one.
-	report  func(status int, text string)
+	// report reports the final result.
+	report func(status int, text string)
+	// failure is the text of the first result. It is reported if the second wait fails too.
 	failure string
 }
 

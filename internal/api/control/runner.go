@@ -21,7 +21,7 @@ type Runner struct {
 	Call CallFunc
 	// BeginRestart returns the context for the stops and starts of one restart, and a function that ends the restart.
 	BeginRestart func(context.Context) (_ context.Context, done func())
-	// FindWaitingStart is as in supervisor.Supervisor, for the processes of the server. See blockedstarts.go.
+	// FindWaitingStart is Supervisor.FindWaitingStart of the local node. It may be nil. See blockedstarts.go.
 	FindWaitingStart func(process.Namespec) (blockedBy string, wait func(context.Context) error)
 	// Observe receives the events, one at a time. If it returns an error, the operation skips the remaining names.
 	Observe func(ops.Event) error

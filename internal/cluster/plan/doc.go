@@ -16,6 +16,18 @@
 //
 // The package does not choose among the nodes that may take a process, and keeps no state.
 //
+// # Leases and deferred starts
+//
+// A process with the partition policy QUORUM runs only under a lease, which a majority of the voters must grant. Its
+// ticket gets Start even without a majority, and the process then waits for the lease on its node. The exception is a
+// start for which steps would have to run first. It is withdrawn with NoMajority, so that no step runs for a process
+// that cannot follow.
+//
+// Package cluster sets [WantDeferred] for a process that was withdrawn in this way. It also sets it for the processes
+// after a required one that cannot become ready for now, for example because no majority grants its lease, and ends
+// their tickets. Decide gives a deferred process Start once the required processes before it are ready, and a majority
+// is connected if it needs a lease. The Master then issues a ticket of the kind [Deferred].
+//
 // # No starts wait for each other
 //
 // Every wait is for something that comes earlier in the start order, except the wait in a node's queue of users'

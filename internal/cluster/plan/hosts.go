@@ -91,7 +91,14 @@ func (s *appDecision) findHome() *Node {
 	return nil
 }
 
-// checkHosts returns the final verdict for a ticket whose turn has come.
+// checkHosts returns the final verdict for a ticket whose turn has come. The owner chooses the node, so a start on a
+// host that lacks a step takes several rounds:
+//
+//  1. The ticket has no node. The verdict is Start, and its Obstacles name the nodes that lack a step.
+//  2. If the owner chooses such a node, it records the node in Ticket.Node, and sends no order.
+//  3. The verdict is now NeedsStep, and the owner issues a ticket of the kind Step for each element of its Steps.
+//  4. While a step has its ticket, the verdict is AwaitsHost, unless an earlier check such as checkOrder objects.
+//  5. When the steps have succeeded, the verdict is Start, and the node has no obstacle.
 func (s *appDecision) checkHosts(e *entry) Verdict {
 	obstacles := s.listSkippedNodes(e)
 	steps := s.listTiedSteps(e)

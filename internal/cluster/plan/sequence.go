@@ -7,7 +7,8 @@ import (
 )
 
 // predecessors summarizes the processes of an application that come before a position. Each field holds the first
-// process that fits its description, or nil.
+// process that fits its description, or nil. checkOrder reads the first two groups of fields, and says which field
+// takes precedence. checkHalts reads the third group. unready serves the processes without a ticket.
 type predecessors struct {
 	// These processes have live tickets.
 	ticket *Process
@@ -128,7 +129,13 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 	return Verdict{Act: Withdraw, Reason: Halted, Blocker: blocker}
 }
 
-// checkOrder makes a ticket wait for the earlier processes of its application.
+// checkOrder makes a ticket wait for the earlier processes of its application. Of those that the ticket has to wait
+// for, the verdict names the first in this list. The code goes through the list backwards.
+//
+//  1. A process without a start_sequence that has a ticket of the same kind.
+//  2. A process that is on its way without a ticket, as far as the waitPolicy says so.
+//  3. A preparation, in the cold lane only.
+//  4. Any other process with a live ticket.
 func (b *predecessors) checkOrder(e *entry) Verdict {
 	if e.ticket.IsOutOfOrder {
 		return Verdict{}
@@ -139,6 +146,8 @@ func (b *predecessors) checkOrder(e *entry) Verdict {
 	if isUrgent {
 		blocker = b.promptTicket
 	}
+	// The cold lane runs a sequence strictly in order, so it waits for a preparation on any host. A ticket in another
+	// lane, such as a failover, may use another host meanwhile, and checkHosts makes it wait only for its own.
 	if e.traits.lane == coldLane {
 		blocker = cmp.Or(b.preparation, blocker)
 	}

@@ -134,7 +134,10 @@ type traits struct {
 	runsSteps bool
 }
 
-// kinds has a row for each element of byPriority.
+// kinds has a row for each element of byPriority. A row without a halt, such as that of Whole, has neverHalts. The
+// sequence of such a ticket still ends if the start of a required process fails: the owner applies the
+// starting_failure_strategy, and ends its later tickets without asking Decide. See applyStartingFailure in package
+// cluster.
 var kinds = map[Kind]traits{
 	Returned: {lane: coldLane, force: startsMissing, waitPolicy: awaitsAll, halt: haltsAtMissing, restores: true},
 	Restored: {lane: coldLane, force: startsMissing, waitPolicy: awaitsAll, halt: haltsAtMissing, restores: true},

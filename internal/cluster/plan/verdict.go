@@ -49,8 +49,11 @@ const (
 // Reason says why a process does not start now.
 type Reason int
 
-// These reasons mean that no start is needed.
+// The values of Reason.
 const (
+	// None goes with the act Start. The other reasons of this group mean that no start is needed. Their act is Withdraw,
+	// or Keep if the process has no ticket. Running also goes with Follow, and with Keep for a ticket that is under way.
+
 	None          Reason = iota
 	Running              // The process is up, or is being started.
 	NotWanted            // Neither the rules nor a user have asked for the process.
@@ -58,7 +61,9 @@ const (
 	Finished             // The process has done its work.
 	Disabled             // The program is disabled on all its nodes.
 
-	// These reasons keep a process down.
+	// These reasons keep a process down. Their act is Withdraw, or Keep if the process has no ticket. It is Wait for
+	// a deferred process with Halted or NoMajority, and for StillStopping if the last run may be the leftover of a
+	// killed daemon.
 
 	Untriggered       // No event has issued a ticket.
 	Failed            // The process has failed, and no strategy starts it again.
@@ -71,7 +76,7 @@ const (
 	StepFailed        // The required step Blocker has not succeeded on the host of Node.
 	StepLapsed        // The success of Blocker on Node has lapsed, and its application has no start_sequence.
 
-	// These reasons are temporary, and need no action from a user.
+	// These reasons are temporary, and need no action from a user. Their act is Wait.
 
 	AwaitsElection    // The nodes have to agree on a Master.
 	AwaitsAgreement   // The nodes have to agree on which of them are lost.
