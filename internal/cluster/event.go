@@ -433,11 +433,9 @@ type (
 		ExtraArgs string
 		Wait      bool
 	}
-	// StopProcesses stops a process or a whole group on every node where it runs, or only on the nodes listed
-	// in On.
+	// StopProcesses stops a process or a whole group on every node where it runs.
 	StopProcesses struct {
 		Namespec string
-		On       []string
 		Wait     bool
 	}
 	// RestartProcesses stops, then starts a process or a whole group.

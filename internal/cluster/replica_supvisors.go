@@ -44,10 +44,7 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 		restart.InTurn = !name.WholeGroup() && !slices.ContainsFunc(c.replicas.programsNamed(name), isJob)
 		return restart, hasReplicas
 	case StopProcesses:
-		// A stop on certain nodes clears those nodes, and does not mean that the replica should stay down.
-		if r.On == nil {
-			return part(VerbStop, r.Namespec, r.Wait)
-		}
+		return part(VerbStop, r.Namespec, r.Wait)
 	case RestartSequence:
 		start := ControlReplicas{Verb: VerbStart, Names: c.replicas.degradedServices(), Wait: r.Wait, skipsStopped: true}
 		return start, len(start.Names) > 0 && c.settings.checkWritable() == nil

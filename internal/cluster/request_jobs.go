@@ -285,22 +285,15 @@ func (c *Core) requestStopProcesses(r StopProcesses, cause Cause) (*pendingReque
 	if err != nil {
 		return nil, nil, err
 	}
-	var on []*node
-	if r.On != nil {
-		on = c.resolve(r.On)
-	}
-	stoppedEverywhere := matching(procs, func(p *proc) bool {
-		return on == nil || !slices.ContainsFunc(p.upNodes(), func(n *node) bool { return !slices.Contains(on, n) })
-	})
-	c.recordProcessRequest(stoppedEverywhere, IntentStop, cause)
+	c.recordProcessRequest(procs, IntentStop, cause)
 	isUnconfirmed := watchStops(procs)
 	for _, p := range procs {
 		// As in Supvisors, a process that is already stopping is skipped, unless something would start it again.
 		if p.state.IsRunning() || p.isRestarting() || c.isBeingStarted(p) {
-			c.stopProcess(p, on, false, cause)
+			c.stopProcess(p, nil, false, cause)
 		}
 	}
-	hadTicket := c.withdrawStarts(stoppedEverywhere, cause)
+	hadTicket := c.withdrawStarts(procs, cause)
 	c.runJobs()
 	app := procs[0].app
 	if app.stopJob == nil && !hadTicket {
@@ -308,7 +301,7 @@ func (c *Core) requestStopProcesses(r StopProcesses, cause Cause) (*pendingReque
 	}
 	return replyOrWait(r.Wait, app, matching(procs, (*proc).hasWithdrawnOrder), func() (any, error) {
 		return true, processErrors(StillRunning, procs, func(p *proc) bool {
-			return on == nil && (p.state.IsRunning() || isUnconfirmed(p))
+			return p.state.IsRunning() || isUnconfirmed(p)
 		})
 	})
 }

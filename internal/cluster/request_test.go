@@ -141,9 +141,7 @@ func TestFaults(t *testing.T) {
 		{StopProcesses{Namespec: "shop:zz"}, "BAD_NAME: process=zz unknown in application=shop"},
 		{StopProcesses{Namespec: "shop:db"}, "NOT_RUNNING: shop:db already stopped"},
 		{StopProcesses{Namespec: "shop:*"}, "NOT_RUNNING: shop:* already stopped"},
-		{StopProcesses{Namespec: "running:p", On: []string{"n3"}}, "NOT_RUNNING: running:p already stopped"},
 		{StopProcesses{Namespec: "up"}, "true"},
-		{StopProcesses{Namespec: "running:p", On: []string{"n2"}, Wait: true}, "pending"},
 
 		{RestartProcesses{Namespec: "zz"}, "BAD_NAME: application=zz unknown to Supvisors"},
 		{RestartProcesses{Namespec: "nowhere:p"}, "ABNORMAL_TERMINATION: failed to restart nowhere:p"},
