@@ -178,7 +178,7 @@ func (g *Gateway) parseAndInvoke(
 	forbidden := known && rpc.Permit(req.Context(), method.Access) != nil
 	errorWriter := w
 	if forbidden {
-		errorWriter = discardWriter{w}
+		errorWriter = discardWriter{ResponseWriter: w}
 	}
 	params, ok := read(errorWriter)
 	if ok || forbidden {

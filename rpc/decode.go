@@ -370,13 +370,13 @@ func parseScalar(typeName, text string) (any, error) {
 		value, err = parseTime(strings.TrimSpace(text))
 	case "nil":
 		if text != "" {
-			err = conversionError{typeName}
+			err = conversionError{typeName: typeName}
 		}
 	default:
-		return nil, conversionError{typeName}
+		return nil, conversionError{typeName: typeName}
 	}
 	if err != nil {
-		return nil, conversionError{typeName}
+		return nil, conversionError{typeName: typeName}
 	}
 	return value, nil
 }
@@ -388,7 +388,7 @@ func parseBool(text string) (bool, error) {
 	case "0", "false":
 		return false, nil
 	}
-	return false, conversionError{"boolean"}
+	return false, conversionError{typeName: "boolean"}
 }
 
 func dropSpace(r rune) rune {
@@ -411,5 +411,5 @@ func parseTime(text string) (time.Time, error) {
 			return t.UTC(), nil
 		}
 	}
-	return time.Time{}, conversionError{"dateTime.iso8601"}
+	return time.Time{}, conversionError{typeName: "dateTime.iso8601"}
 }

@@ -82,7 +82,7 @@ func (p *formulaParser) negation() (expr, error) {
 	}
 	p.next()
 	term, err := p.negation()
-	return negation{term}, err
+	return negation{term: term}, err
 }
 
 func (p *formulaParser) primary() (expr, error) {

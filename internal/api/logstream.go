@@ -37,7 +37,7 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s := &logStream{
 			operations: o,
-			out:        bufio.NewWriterSize(flushingWriter{w}, 64<<10),
+			out:        bufio.NewWriterSize(flushingWriter{w: w}, 64<<10),
 			peer:       r.URL.Path == PeerLogsPath,
 		}
 		query, err := s.readQuery(w, r)

@@ -33,7 +33,7 @@ func takeReadyPipe() *readyPipe {
 		return nil
 	}
 	syscall.CloseOnExec(fd)
-	return &readyPipe{os.NewFile(uintptr(fd), "ready")}
+	return &readyPipe{file: os.NewFile(uintptr(fd), "ready")}
 }
 
 // setProcessName restores the command name of a detached daemon, which was executed as /proc/self/exe, so that

@@ -16,7 +16,7 @@ type tap struct {
 // Tap calls f with the output of all processes as it is read, until stop is called. f must not block, and data
 // is valid only during the call. See child.Hooks.Log for stamp.
 func (s *Supervisor) Tap(f func(ns process.Namespec, c event.Channel, pid int, stamp time.Time, data []byte)) (stop func()) {
-	t := &tap{f}
+	t := &tap{handle: f}
 	s.updateTaps(func(taps []*tap) []*tap { return append(slices.Clone(taps), t) })
 	return func() {
 		s.updateTaps(func(taps []*tap) []*tap {

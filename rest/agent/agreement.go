@@ -181,7 +181,7 @@ func getAgreement(c *call) error {
 }
 
 func (c *call) sendAgreements(all []Agreement) error {
-	body := agreementsBody{newArchive[agreementBody]()}
+	body := agreementsBody{Agreements: newArchive[agreementBody]()}
 	for i := range all {
 		body.Agreements.add(all[i].body(c.clearance()), all[i].isArchived())
 	}

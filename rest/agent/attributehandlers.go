@@ -28,7 +28,7 @@ func getAttribute(c *call) error {
 }
 
 func (c *call) sendAttributes(all []Attribute) error {
-	body := attributesBody{[]Attribute{}}
+	body := attributesBody{Attributes: []Attribute{}}
 	apps := c.agent.Applications()
 	for _, a := range all {
 		body.Attributes = append(body.Attributes, c.attributeView(a, apps))
@@ -78,7 +78,7 @@ func postAttribute(c *call) error {
 
 // postWithID rejects POST /attribute/{id}, which has no meaning in Open Horizon either.
 func postWithID(*call) error {
-	return &WrongState{"to create an attribute, send POST without an id in the path"}
+	return &WrongState{Text: "to create an attribute, send POST without an id in the path"}
 }
 
 func putAttribute(c *call) error {

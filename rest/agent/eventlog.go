@@ -15,7 +15,7 @@ func (c *call) eventSelection() (url.Values, error) {
 	query, err := url.ParseQuery(c.r.URL.RawQuery)
 	if err != nil {
 		// The parse error is omitted, because it may contain the key.
-		return nil, &BadSelection{"the query cannot be read"}
+		return nil, &BadSelection{Text: "the query cannot be read"}
 	}
 	query.Del(dispatch.KeyParam)
 	return query, nil

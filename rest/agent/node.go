@@ -140,7 +140,7 @@ func register(c *call) error {
 	case n.State == Unconfiguring:
 		return &BadInput{Input: "node", Text: "the node is being unregistered"}
 	case n.Registered:
-		return &Conflict{"the node is already registered"}
+		return &Conflict{Text: "the node is already registered"}
 	}
 	// Clients may prefix the pattern with the organization.
 	pattern := strings.TrimPrefix(in.Pattern, c.cfg.Organization+"/")
@@ -223,7 +223,9 @@ func setToken(c *call) error {
 	case !n.Registered:
 		return &NotRegistered{}
 	case n.State != Configuring:
-		return &WrongState{"the token can only be changed while the node is configuring; it is " + n.State.String()}
+		return &WrongState{
+			Text: "the token can only be changed while the node is configuring; it is " + n.State.String(),
+		}
 	case in.ID != "" && in.ID != n.ID:
 		return &BadInput{Input: "device.id", Text: "this is not the id of the node"}
 	case in.Token == "" && !n.Open:
@@ -257,7 +259,7 @@ func unregister(c *call) error {
 	case !n.Registered:
 		return &NotRegistered{}
 	case n.State != Configuring && n.State != Configured:
-		return &WrongState{"the node cannot be unregistered while it is " + n.State.String()}
+		return &WrongState{Text: "the node cannot be unregistered while it is " + n.State.String()}
 	}
 	if err := c.agent.Unregister(c.r.Context(), u); err != nil {
 		return err
@@ -290,7 +292,7 @@ func setState(c *call) error {
 	case err != nil || wanted != Configuring && wanted != Configured:
 		return &BadInput{Input: "configstate.state", Text: "Supported state values are configuring and configured"}
 	case n.State == Unconfiguring:
-		return &WrongState{"the node is being unregistered"}
+		return &WrongState{Text: "the node is being unregistered"}
 	case wanted == n.State:
 		return c.writeJSON(http.StatusCreated, n.stateBody())
 	case wanted == Configuring:

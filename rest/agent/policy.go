@@ -88,7 +88,7 @@ func listPolicies(c *call) error {
 				Exclusive:    p.Exclusive,
 				Arch:         runtime.GOARCH,
 			}},
-			AgreementProtocols: []protocolBody{{"Basic"}}, MaxAgreements: 1,
+			AgreementProtocols: []protocolBody{{Name: "Basic"}}, MaxAgreements: 1,
 			Properties: slices.Concat([]NodeProperty{}, p.Properties, advertised), Rules: json.RawMessage(rules),
 		}
 	}

@@ -31,7 +31,7 @@ type configBody struct {
 }
 
 func serviceConfigs(c *call) error {
-	return c.writeJSON(http.StatusOK, configsBody{c.configBodies()})
+	return c.writeJSON(http.StatusOK, configsBody{Config: c.configBodies()})
 }
 
 // configBodies returns the service configuration of every application.
@@ -237,7 +237,7 @@ const (
 )
 
 func serviceStates(c *call) error {
-	body := serviceStatesBody{[]serviceStateBody{}}
+	body := serviceStatesBody{States: []serviceStateBody{}}
 	for _, app := range c.agent.Applications() {
 		state := active
 		if app.Suspended {

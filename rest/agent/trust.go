@@ -48,8 +48,8 @@ func listTrusted(c *call) error {
 	if err != nil {
 		return err
 	}
-	files := trustedBody{[]string{}}
-	certificates := certificatesBody{[]certificateBody{}}
+	files := trustedBody{PEM: []string{}}
+	certificates := certificatesBody{PEM: []certificateBody{}}
 	for _, name := range names {
 		data, err := c.agent.ReadTrusted(c.r.Context(), name)
 		if respond.Is[*NotFound](err) {

@@ -34,7 +34,7 @@ func hostConfig(c *call) error {
 	if err != nil {
 		return err
 	}
-	body := hostBody{networkBody{Hostname: current.Hostname}}
+	body := hostBody{Network: networkBody{Hostname: current.Hostname}}
 	if p := current.Proxy; p != nil {
 		body.Network.Proxy = &proxyBody{
 			Type:     p.Type,

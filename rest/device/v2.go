@@ -62,7 +62,7 @@ func targetState(s State) any {
 	}
 	return struct {
 		Local local `json:"local"`
-	}{local{Name: s.Name}}
+	}{Local: local{Name: s.Name}}
 }
 
 // visibleApps returns the device state and the applications that the client may see.
@@ -259,5 +259,5 @@ func appStateOf(c *call) error {
 	return c.writeJSON(http.StatusOK, struct {
 		Local  map[int]app `json:"local"`
 		Commit string      `json:"commit"`
-	}{Local: map[int]app{a.ID: {services}}, Commit: a.Commit})
+	}{Local: map[int]app{a.ID: {Services: services}}, Commit: a.Commit})
 }

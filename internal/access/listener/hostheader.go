@@ -13,7 +13,7 @@ const maxInspectedBytes = maxHeaderBytes
 // WithHost returns a listener that adds a missing Host header to the first HTTP/1.1 request of each connection.
 // Supervisor serves hand-written clients that omit the header, but net/http rejects them. Later requests are
 // not changed, because clients that reuse connections are HTTP libraries, which send the header.
-func WithHost(ln net.Listener) net.Listener { return hostListener{ln} }
+func WithHost(ln net.Listener) net.Listener { return hostListener{Listener: ln} }
 
 type hostListener struct{ net.Listener }
 

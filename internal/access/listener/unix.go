@@ -125,7 +125,7 @@ func (u Unix) createTemporary(ctx context.Context, temp string) (*net.UnixListen
 	}
 	if err = safepath.ChmodSocket(temp, u.Mode.Perm()); err == nil && (u.UID >= 0 || u.GID >= 0) {
 		if err = safepath.ChownSocket(temp, u.UID, u.GID); errors.Is(err, unix.EPERM) {
-			err = &chownError{u}
+			err = &chownError{u: u}
 		}
 	}
 	if err != nil {

@@ -248,14 +248,14 @@ type unansweredError struct{ error }
 // changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.
 func (d *drainer) changeRemoteNode(ctx context.Context, t topology.Target, method string, args ...any) (ops.NodeChange, error) {
 	if n := d.deps.Cluster.View().Instance(t.Identifier); n == nil || n.State != cluster.InstanceRunning {
-		return ops.NodeChange{}, unansweredError{errors.New("it does not respond: start supervisord there, " +
+		return ops.NodeChange{}, unansweredError{error: errors.New("it does not respond: start supervisord there, " +
 			"or call this command on the node itself if it has left the cluster")}
 	}
 	value, err := d.deps.Cluster.Call(ctx, t.Identifier, method, append([]any{pattern.Quote(t.Identifier)}, args...)...)
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
 		err = errors.New("its release of supvisors does not support this command; upgrade it first")
 	} else if err != nil && !ok {
-		err = unansweredError{err}
+		err = unansweredError{error: err}
 	}
 	var changes []ops.NodeChange
 	if err == nil {

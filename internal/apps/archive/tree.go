@@ -213,7 +213,7 @@ func (t *tree) create(name string, e entry) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.CopyBuffer(struct{ io.Writer }{f}, countingReader{content: e.content, tree: t}, t.buffer)
+	_, err = io.CopyBuffer(struct{ io.Writer }{Writer: f}, countingReader{content: e.content, tree: t}, t.buffer)
 	if err == nil {
 		err = errors.Join(f.Chown(t.UID, t.GID), f.Chmod(e.mode.Perm()))
 	}

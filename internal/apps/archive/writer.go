@@ -87,7 +87,7 @@ func (w *writer) add(e entry) error {
 		return err
 	}
 	// Reading up to the end verifies the checksum of a zipped file. A file that grows, such as a log, is cut.
-	n, err := io.CopyBuffer(w.tar, struct{ io.Reader }{e.content}, w.buffer) // The struct hides File.WriteTo.
+	n, err := io.CopyBuffer(w.tar, struct{ io.Reader }{Reader: e.content}, w.buffer) // The struct hides File.WriteTo.
 	if err != nil && !errors.Is(err, tar.ErrWriteTooLong) {
 		return fmt.Errorf("%s: %w", quote(e.name), err)
 	}

@@ -66,7 +66,7 @@ func (c contentClient) stream(
 	defer timer.Stop()
 	response, err := c.request(ctx, method, node, path, body)
 	if err != nil {
-		return peerError{err}
+		return peerError{error: err}
 	}
 	defer response.Close()
 	guard := &stallGuard{body: response, ctx: ctx, timer: timer}
@@ -74,7 +74,7 @@ func (c contentClient) stream(
 	if err == nil {
 		_, _ = guard.Read(make([]byte, 1)) // A connection is only used again if the end of its response was read.
 	} else if guard.err != nil {
-		return peerError{err}
+		return peerError{error: err}
 	}
 	return err
 }

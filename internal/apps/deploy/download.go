@@ -69,7 +69,7 @@ func (d *download) fetchDelta(ctx context.Context, node string) error {
 	case err != nil:
 		return err
 	case answer != contentPresent:
-		return peerError{errNotOnNode}
+		return peerError{error: errNotOnNode}
 	}
 	d.adaptBase(ctx, node)
 	d.readBase(ctx)

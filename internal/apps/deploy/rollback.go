@@ -39,7 +39,7 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	err := k.activate(t, trial.Trial)
 	if err != nil {
-		err = unchangedError{err}
+		err = unchangedError{error: err}
 	} else {
 		restoreReaders(ctx, k, subject.Name(), trial.Trial)
 	}

@@ -33,7 +33,7 @@ func (e *BusyError) Error() string {
 func CheckBusy(all []Rollout, subject Subject) error {
 	for _, r := range all {
 		if !r.Phase.Ended() && r.Subject.conflictsWith(subject) {
-			return &BusyError{r}
+			return &BusyError{Rollout: r}
 		}
 	}
 	return nil

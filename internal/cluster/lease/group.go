@@ -88,7 +88,7 @@ func newGroup(number, id uint64, founded ledger) *group {
 		CheckQuorum:               true,
 		PreVote:                   true,
 		StepDownOnRemoval:         true,
-		Logger:                    quietLogger{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}},
+		Logger:                    quietLogger{Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}},
 	})
 	must(err)
 	return g

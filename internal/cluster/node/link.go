@@ -25,7 +25,7 @@ func (n *Node) OpenLink(identifier, path string, ackTimeout time.Duration) (*gos
 		DialTLSContext: n.cfg.Gossip.Conns.Dialer(dial, n.cfg.TLS, linkOpenTimeout),
 	}
 	defer transport.CloseIdleConnections()
-	client := &http.Client{Transport: upgrader{transport}, CheckRedirect: noRedirect}
+	client := &http.Client{Transport: upgrader{Transport: transport}, CheckRedirect: noRedirect}
 	resp, err := n.sendSigned(ctx, client, http.MethodGet, identifier, path, nil)
 	if err != nil {
 		return nil, err

@@ -53,7 +53,7 @@ func (p *Part) Open() error {
 	if p.link == config.ZMQ && (p.gate.RequiresLogin() || deps.Config.Inet[0].TokensOnly) {
 		p.log.Warn("event_link=ZMQ asks for no login: every client that reaches its port gets all events; event_link=WS asks for a login", "port", p.address.Port)
 	}
-	deps.AddSubscriber(subscribers{p.hub})
+	deps.AddSubscriber(subscribers{hub: p.hub})
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (p *Part) Open() error {
 	deps := p.deps
 	stream := rest.NewStream()
 	stream.Visible = func(r *http.Request) func([]byte) bool { return api.MessageFilter(caller.From(r.Context())) }
-	deps.AddSubscriber(subscribers{stream})
+	deps.AddSubscriber(subscribers{Stream: stream})
 	if deps.Cluster == nil {
 		deps.OnChange(supvisors.LocalEvents(deps.Config.Supervisord.Identifier, stream))
 	}

@@ -35,7 +35,7 @@ func writeJSON(w http.ResponseWriter, status int, document any) {
 func writeError(w http.ResponseWriter, status int, message string) {
 	writeJSON(w, status, struct {
 		Message string `json:"message"`
-	}{message})
+	}{Message: message})
 }
 
 // readJSON decodes the request body. On failure it writes an error response and returns false.
@@ -84,7 +84,7 @@ func (d *Dashboard) serveSequences(w http.ResponseWriter, r *http.Request) {
 	d.mu.Unlock()
 	writeJSON(w, http.StatusOK, struct {
 		Sequences []Sequence `json:"sequences"`
-	}{filter(accessFilterOf(r), found, accessFilterOf(r).filterSequence)})
+	}{Sequences: filter(accessFilterOf(r), found, accessFilterOf(r).filterSequence)})
 }
 
 // decision is the effective value of a rule and the source of that value.

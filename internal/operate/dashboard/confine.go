@@ -110,7 +110,9 @@ const outOfScopeText = "FORBIDDEN: this user has access to only some programs"
 // accessFilter narrows API documents down to the processes that a user may access.
 type accessFilter struct{ caller.Caller }
 
-func accessFilterOf(r *http.Request) accessFilter { return accessFilter{caller.From(r.Context())} }
+func accessFilterOf(r *http.Request) accessFilter {
+	return accessFilter{Caller: caller.From(r.Context())}
+}
 
 func (o accessFilter) isUnrestricted() bool { return o.Programs == "" }
 

@@ -72,6 +72,6 @@ func (d *Dashboard) servePreviews(w http.ResponseWriter, r *http.Request) {
 	userScope := accessFilterOf(r)
 	writeJSON(w, http.StatusOK, struct {
 		Previews []Preview `json:"previews"`
-	}{filter(userScope, previews(d.current(), time.Now()),
+	}{Previews: filter(userScope, previews(d.current(), time.Now()),
 		func(p *Preview) bool { return userScope.MayAccess(p.Process) })})
 }

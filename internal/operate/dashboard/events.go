@@ -124,7 +124,7 @@ func (d *Dashboard) serveMoments(w http.ResponseWriter, r *http.Request) {
 	default:
 		writeJSON(w, http.StatusOK, struct {
 			Moments []Entry `json:"moments"`
-		}{found})
+		}{Moments: found})
 	}
 }
 

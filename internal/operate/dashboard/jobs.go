@@ -71,7 +71,7 @@ func (j *jobs) list() []Job {
 func (d *Dashboard) serveJobs(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, struct {
 		Jobs []Job `json:"jobs"`
-	}{filter(accessFilterOf(r), d.jobs.list(), accessFilterOf(r).allowsJob)})
+	}{Jobs: filter(accessFilterOf(r), d.jobs.list(), accessFilterOf(r).allowsJob)})
 }
 
 // serveNewJob starts a job and responds without waiting for it to finish.

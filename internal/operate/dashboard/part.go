@@ -59,7 +59,7 @@ func (p *Part) Open() error {
 	}
 	deps.Handle(PeerPath+"*", base.Peer, p.Peers())
 	deps.OnMajority(p.publishMajority)
-	deps.AddSubscriber(statsSubscriber{p.Dashboard})
+	deps.AddSubscriber(statsSubscriber{Dashboard: p.Dashboard})
 	return nil
 }
 

@@ -296,7 +296,7 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	} else {
 		// Read the head before the snapshot, so that a concurrent job update is sent twice rather than lost.
 		from = d.stream.head()
-		all = accessFilter{caller.From(c.ctx)}.filterSnapshot(d.snapshot())
+		all = accessFilter{Caller: caller.From(c.ctx)}.filterSnapshot(d.snapshot())
 	}
 	return from, message{
 		event: "hello",
@@ -382,7 +382,7 @@ func (d *Dashboard) watch(c *client, want Watching) {
 		key := l.key()
 		if c.logs[key] == nil {
 			ctx, stop := context.WithCancel(c.ctx)
-			f := &followed{stop}
+			f := &followed{stop: stop}
 			c.logs[key] = f
 			go func() {
 				d.followLog(ctx, l, c.side)

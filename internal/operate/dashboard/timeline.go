@@ -46,7 +46,7 @@ func (d *Dashboard) timeline(ctx context.Context, f *entryFilter, limit int) ([]
 		return nil, err
 	}
 	decisions := slices.DeleteFunc(slices.Clone(found), func(e Entry) bool { return e.Kind != string(records.Master) })
-	reader := accessFilter{caller.From(ctx)}
+	reader := accessFilter{Caller: caller.From(ctx)}
 	d.mu.Lock()
 	v, moments := d.view, d.past.latest(maxMoments)
 	d.mu.Unlock()

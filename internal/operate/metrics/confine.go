@@ -63,7 +63,7 @@ func (m *Metrics) serveFiltered(w http.ResponseWriter, r *http.Request, user cal
 		return
 	}
 	promhttp.HandlerFor(filteredGatherer(m, user), promhttp.HandlerOpts{
-		ErrorLog:      errorLog{m.log},
+		ErrorLog:      errorLog{log: m.log},
 		ErrorHandling: promhttp.ContinueOnError,
 	}).ServeHTTP(w, r)
 }

@@ -93,7 +93,7 @@ func (m *Metrics) Gather() ([]*dto.MetricFamily, error) { return m.registry().Ga
 func (m *Metrics) Handler() http.Handler {
 	// Continue on errors, so that one invalid series does not hide all others.
 	scrape := promhttp.HandlerFor(m, promhttp.HandlerOpts{
-		ErrorLog:            errorLog{m.log},
+		ErrorLog:            errorLog{log: m.log},
 		ErrorHandling:       promhttp.ContinueOnError,
 		MaxRequestsInFlight: maxScrapes,
 	})

@@ -72,7 +72,12 @@ type round struct {
 // newLister returns a lister without peers. Its checks and requests use ctx and not the context of a caller, because
 // their results serve all callers.
 func newLister(ctx context.Context, s sources) *lister {
-	l := &lister{sources: s, ctx: ctx, scanner: newScanner(ctx, s.history, s.checks), peers: noPeers{s.history}}
+	l := &lister{
+		sources: s,
+		ctx:     ctx,
+		scanner: newScanner(ctx, s.history, s.checks),
+		peers:   noPeers{history: s.history},
+	}
 	l.scanner.symptoms.run = s.symptoms
 	l.excuses.repeatRound = func() { l.awaitRound(ctx, background) }
 	l.wakeUp = make(chan struct{}, 1)

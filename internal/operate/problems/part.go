@@ -55,7 +55,7 @@ func (m *Part) Open() error {
 		rollouts:     deps.LastRollouts,
 	})
 	if deps.Cluster != nil {
-		e := newExchange(m.lister, clusterNetwork{deps.Cluster})
+		e := newExchange(m.lister, clusterNetwork{Cluster: deps.Cluster})
 		deps.Handle(peerPath, base.Peer, peerHandler(deps.Env, e))
 	}
 	return nil

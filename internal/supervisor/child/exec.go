@@ -253,7 +253,7 @@ func (job *shim) run(path string, argv []string) error {
 	}
 	if job.Guard != nil {
 		if err := job.Guard.Register(os.Getpid()); err != nil {
-			return &setupError{"couldn't register the process with the watchdog of its lease: " + err.Error()}
+			return &setupError{text: "couldn't register the process with the watchdog of its lease: " + err.Error()}
 		}
 		// The error is ignored, because descendants can also be found without the marker.
 		_ = leftover.Mark(job.Guard.Folder.Marker())
@@ -274,7 +274,7 @@ func (job *shim) run(path string, argv []string) error {
 	}
 	if err := job.Box.Enter(command, func() error { return switchUser(job.Become) }); err != nil {
 		if _, refused := errors.AsType[*sandbox.Error](err); refused {
-			return &setupError{err.Error()}
+			return &setupError{text: err.Error()}
 		}
 		return fmt.Errorf("couldn't setuid to %d: %w", job.UID, err)
 	}

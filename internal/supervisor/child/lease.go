@@ -112,7 +112,7 @@ func (a *Actor) checkStartAllowed() error {
 	}
 	if a.machine.PID() == 0 && a.ownership().Leased {
 		if reason := a.cfg.Leases.Refusal(a.machine.Spec().Namespec()); reason != "" {
-			return &RefusedError{reason}
+			return &RefusedError{Reason: reason}
 		}
 	}
 	return nil

@@ -77,7 +77,7 @@ func (s *resourceSettings) apply() error {
 	if s.Cgroup != "" {
 		err := os.WriteFile(filepath.Join(s.Cgroup, "cgroup.procs"), []byte("0"), 0)
 		if err != nil && s.Background == nil { // A background command still has its own priorities.
-			return &setupError{fmt.Sprintf("couldn't join cgroup: %v", err)}
+			return &setupError{text: fmt.Sprintf("couldn't join cgroup: %v", err)}
 		}
 	}
 	// The nice value and the CPU affinity apply per thread, so the same thread must later call exec.
@@ -94,7 +94,7 @@ func (s *resourceSettings) apply() error {
 			set.Set(cpu)
 		}
 		if err := unix.SchedSetaffinity(0, &set); errors.Is(err, unix.EINVAL) {
-			return &setupError{"couldn't set cpu_affinity: EINVAL; the daemon may run on none of these CPUs"}
+			return &setupError{text: "couldn't set cpu_affinity: EINVAL; the daemon may run on none of these CPUs"}
 		} else if err != nil {
 			return newSetupError("cpu_affinity", err)
 		}
@@ -164,13 +164,13 @@ func (e *setupError) Error() string { return e.text }
 func newSetupError(option string, err error) error {
 	var errno syscall.Errno
 	if !errors.As(err, &errno) {
-		return &setupError{fmt.Sprintf("couldn't set %s: %v", option, err)}
+		return &setupError{text: fmt.Sprintf("couldn't set %s: %v", option, err)}
 	}
 	cause := ""
 	if errno == unix.EPERM || errno == unix.EACCES {
 		cause = "this requires root, and a value within the system's limit"
 	}
-	return &setupError{appendCause("couldn't set "+option+": "+errnoName(errno), cause)}
+	return &setupError{text: appendCause("couldn't set "+option+": "+errnoName(errno), cause)}
 }
 
 // setupPipe reports the result of ExecShim's setup. A successful exec closes the pipe, and a setup error writes

@@ -102,7 +102,7 @@ func (a *Actor) Watch() *Watch {
 	if at == nil {
 		at = p.extend()
 	}
-	return &Watch{at}
+	return &Watch{at: at}
 }
 
 // Watch iterates over the state changes of one process without missing any. Only one goroutine may use it. It

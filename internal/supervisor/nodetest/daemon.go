@@ -104,9 +104,13 @@ func (d *daemon) newGeneration(saved *supervisor.Saved) (*generation, error) {
 	if err != nil {
 		return nil, err
 	}
-	i.state = state.NewFolder(state.FolderConfig{Dir: n.disk.dir, Unwritten: d.held, Logger: slog.New(activity{i})})
+	i.state = state.NewFolder(state.FolderConfig{
+		Dir:       n.disk.dir,
+		Unwritten: d.held,
+		Logger:    slog.New(activity{generation: i}),
+	})
 	n.mu.Lock()
-	d.state, n.watcher = i.state, filewatch.NewManual(slog.New(activity{i}))
+	d.state, n.watcher = i.state, filewatch.NewManual(slog.New(activity{generation: i}))
 	n.mu.Unlock()
 	bus := event.NewBus()
 	context.AfterFunc(i.ctx, bus.Close)
@@ -114,16 +118,16 @@ func (d *daemon) newGeneration(saved *supervisor.Saved) (*generation, error) {
 		Spawner: i,
 		Bus:     bus,
 		Notify:  i.observe,
-		Log:     &activitylog.Log{Logger: slog.New(activity{i})},
+		Log:     &activitylog.Log{Logger: slog.New(activity{generation: i})},
 		Reload:  n.load,
 		Node:    "node",
 		Syslog:  discardWriter{},
 		Stdout:  discardWriter{},
-		Jobs:    stateStore{i},
+		Jobs:    stateStore{generation: i},
 		Files:   n.watcher,
 	}
 	if cfg.Supervisord.RestoreState {
-		deps.Desired = stateStore{i}
+		deps.Desired = stateStore{generation: i}
 	}
 	left := n.leftovers()
 	if saved == nil {

@@ -17,7 +17,7 @@ import (
 
 // Listener wraps ln so that each connection looks up its user at most once. [User] needs this wrapper for Unix
 // sockets. ln must be the operating system's listener, not another wrapper.
-func Listener(ln net.Listener) net.Listener { return listener{ln} }
+func Listener(ln net.Listener) net.Listener { return listener{Listener: ln} }
 
 type listener struct{ net.Listener }
 

@@ -25,7 +25,7 @@ func (m *Manager) ExclusionReason() error {
 		return certs.ErrRevoked
 	}
 	if original := m.copyOf.Load(); original != nil {
-		return &CopyError{*original}
+		return &CopyError{Of: *original}
 	}
 	return nil
 }

@@ -286,7 +286,7 @@ func (m *Manager) signerHint() string {
 func (m *Manager) withTokens(f func(certs.Tokens) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	record := tokensRecord{certs.Tokens{}}
+	record := tokensRecord{Tokens: certs.Tokens{}}
 	if err := m.folder.Load(TokensFile, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -178,7 +178,7 @@ func (m *Membership) changeAddress(to netip.AddrPort) {
 		m.cfg.Logger.Error("cannot advertise the new address", "error", err)
 	}
 	m.signalMetaChanged()
-	m.loop.inbox.put(AddressChanged{to.String()})
+	m.loop.inbox.put(AddressChanged{Addr: to.String()})
 	wakeup.Send(m.rejoiner.wake)
 }
 

@@ -82,11 +82,13 @@ type eventDelegate struct {
 
 func (d eventDelegate) NotifyJoin(n *memberlist.Node) {
 	d.countNode(n.Name)
-	d.notify(n, memberJoined{memberOf(n)})
+	d.notify(n, memberJoined{member: memberOf(n)})
 }
 
-func (d eventDelegate) NotifyUpdate(n *memberlist.Node) { d.notify(n, memberUpdated{memberOf(n)}) }
-func (d eventDelegate) NotifyLeave(n *memberlist.Node)  { d.notify(n, memberDeclaredDead{n.Name}) }
+func (d eventDelegate) NotifyUpdate(n *memberlist.Node) {
+	d.notify(n, memberUpdated{member: memberOf(n)})
+}
+func (d eventDelegate) NotifyLeave(n *memberlist.Node) { d.notify(n, memberDeclaredDead{name: n.Name}) }
 
 func (d eventDelegate) notify(n *memberlist.Node, message any) {
 	if n.Name != d.self {
@@ -139,7 +141,7 @@ func (d guardDelegate) NotifyAlive(n *memberlist.Node) error {
 
 func (d guardDelegate) NotifyConflict(existing, other *memberlist.Node) {
 	if existing.Name == d.self {
-		d.inbox.put(nameConflict{memberOf(other)})
+		d.inbox.put(nameConflict{member: memberOf(other)})
 	}
 	if d.once.isFirst("conflict", existing.Name, other.Address()) {
 		d.log.Warn("two nodes have the same name",

@@ -141,11 +141,11 @@ func (f *follower) run(ctx context.Context) {
 		if up {
 			hasLeft = false
 		}
-		f.report(ctx, streamDown{err})
+		f.report(ctx, streamDown{err: err})
 		if errors.Is(err, errBye) {
 			f.epoch = ""
 			hasLeft = true
-			f.report(ctx, peerLeft{Leaving})
+			f.report(ctx, peerLeft{reason: Leaving})
 		} else if errors.Is(err, errNodeTimeout) {
 			f.epoch = ""
 			hasLeft = true
@@ -153,7 +153,7 @@ func (f *follower) run(ctx context.Context) {
 		} else if !hasLeft && f.isPortClosed(ctx) {
 			f.epoch = ""
 			hasLeft = true
-			f.report(ctx, peerLeft{Refused})
+			f.report(ctx, peerLeft{reason: Refused})
 		}
 		if up && !hasLeft && time.Since(startedAt) > steadyStream {
 			pause = 0
@@ -214,7 +214,7 @@ func (f *follower) follow(ctx context.Context) (up bool, err error) {
 	if epoch != f.epoch {
 		f.epoch = ""
 	}
-	f.report(ctx, streamUp{epoch})
+	f.report(ctx, streamUp{epoch: epoch})
 	silence := time.AfterFunc(f.maxSilence(), func() { cancel(errSilence) })
 	defer silence.Stop()
 	onData := func() {

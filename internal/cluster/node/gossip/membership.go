@@ -266,7 +266,7 @@ func (m *Membership) runMetaUpdates() {
 }
 
 // Resync requests a new snapshot of the named peer's log.
-func (m *Membership) Resync(name string) { m.loop.inbox.put(resync{name}) }
+func (m *Membership) Resync(name string) { m.loop.inbox.put(resync{name: name}) }
 
 // Forget stops the attempts to rejoin a discovered peer, until that peer is discovered again.
 func (m *Membership) Forget(name string) {

@@ -128,7 +128,7 @@ func (s *senders) write(ctx context.Context, p *sender) error {
 // frameReader reads packets that are prefixed with their length as a big-endian uint16.
 type frameReader struct{ r *bufio.Reader }
 
-func newFrameReader(r io.Reader) frameReader { return frameReader{bufio.NewReaderSize(r, 4096)} }
+func newFrameReader(r io.Reader) frameReader { return frameReader{r: bufio.NewReaderSize(r, 4096)} }
 
 // next returns the next packet in a newly allocated slice.
 func (f frameReader) next() ([]byte, error) {

@@ -53,7 +53,7 @@ func (a *Part) Open() error {
 	deps.OnReread(a.exposures.logNew)
 	deps.gate.Tokens = auth.NewTokens(a.loadTokens(), func(all []auth.Token) error {
 		// Keep never fails, so a revocation takes effect even if the file cannot be written.
-		deps.State.Keep(setaside.TokensFile, tokenList{all})
+		deps.State.Keep(setaside.TokensFile, tokenList{Tokens: all})
 		return nil
 	})
 	deps.AddCredentials(a.credentials)

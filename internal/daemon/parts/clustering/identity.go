@@ -36,7 +36,7 @@ func (p *IdentityPart) Open() error {
 	if deps.Config.Supvisors == nil || !deps.Config.Supvisors.Identity {
 		return nil
 	}
-	k, err := enroll.Open(bestEffortFolder{deps.State}, deps.Cluster.Log.Logger)
+	k, err := enroll.Open(bestEffortFolder{Folder: deps.State}, deps.Cluster.Log.Logger)
 	if err == nil {
 		err = k.ExclusionReason()
 	}
@@ -82,7 +82,7 @@ func (p *IdentityPart) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { k.Run(ctx) })
-	work.Go(func() { drainer{p.deps}.followRemovals(ctx) })
+	work.Go(func() { drainer{resources: p.deps}.followRemovals(ctx) })
 	p.deps.Cluster.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if fresh {
 			work.Go(func() { p.syncNewPeer(ctx, i.Identifier) })

@@ -51,7 +51,7 @@ func (c *NodePart) Open() error {
 	deps.Gate.HasSecret = deps.Cluster.HasSecret
 	deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers())
 	deps.OnReread(func(*config.Config) { deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers()) })
-	deps.AddProblems(drainer{deps}.removalProblems)
+	deps.AddProblems(drainer{resources: deps}.removalProblems)
 	peers := deps.Cluster.Handler()
 	deps.Handle("/cluster/*", base.Peer|base.Essential, peers)
 	deps.Handle(node.SamplesPath, base.Peer, peers)
@@ -114,7 +114,7 @@ func (c *NodePart) newNode() error {
 	if err != nil {
 		return err
 	}
-	availability := drainer{deps}.loadAtStartup(c.saved != nil)
+	availability := drainer{resources: deps}.loadAtStartup(c.saved != nil)
 	n, err := node.New(node.Config{
 		Core:               options,
 		Withdrawn:          deps.Joining.Availability == cluster.Withdrawn || availability.Removed,
@@ -133,8 +133,8 @@ func (c *NodePart) newNode() error {
 		Shutdown:           c.endDaemon,
 		Logger:             deps.Cluster.Log.Logger,
 		OnAddressChange:    c.announceAddress,
-		OnLeftForGood:      drainer{deps}.refuseTokens,
-		OnJoined:           drainer{deps}.acceptTokens,
+		OnLeftForGood:      drainer{resources: deps}.refuseTokens,
+		OnJoined:           drainer{resources: deps}.acceptTokens,
 		SaveTerm:           c.saveTerm,
 		ReadRules:          deps.Cluster.Rules.Reload,
 		OnSamplesRequested: func() { deps.Cluster.Statistics.Wake() },
@@ -151,9 +151,9 @@ func (c *NodePart) newNode() error {
 		n.SetAvailability(cluster.Reserved)
 	}
 	if availability.Removed {
-		drainer{deps}.stayOut()
+		drainer{resources: deps}.stayOut()
 	}
-	drainer{deps}.restoreTokenRefusal(availability)
+	drainer{resources: deps}.restoreTokenRefusal(availability)
 	if availability.Drained {
 		n.SetDrained(availability.drain())
 	}

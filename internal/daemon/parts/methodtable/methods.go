@@ -47,7 +47,7 @@ func (m *Part) Open() (err error) {
 	}
 	var others discovery.Cluster
 	if c := deps.Cluster; c != nil {
-		watched.Cluster = clusterLoop{c.Node}
+		watched.Cluster = clusterLoop{Node: c.Node}
 		watched.Collector = c.Collector
 		watched.Statistics = c.Statistics
 		others = c.Node

@@ -76,7 +76,7 @@ func (m *Part) Open() (err error) {
 		Leftovers:     deps.Leftovers,
 		Records:       deps.ChildRecords,
 		Marks:         deps.Marks,
-		Jobs:          stateStore{deps.State},
+		Jobs:          stateStore{Folder: deps.State},
 		Sockets:       deps.ProgramSockets,
 		Notify:        deps.EmitChange,
 		WaitChanged:   deps.EmitWait,
@@ -88,9 +88,9 @@ func (m *Part) Open() (err error) {
 
 		AwaitReloaded: deps.AwaitReread,
 	}
-	deps.AddUnsaved(stateStore{deps.State}.listUnsaved)
+	deps.AddUnsaved(stateStore{Folder: deps.State}.listUnsaved)
 	if o.RestoreState {
-		managerDeps.Desired = stateStore{deps.State}
+		managerDeps.Desired = stateStore{Folder: deps.State}
 	} else {
 		deps.State.Discard(desiredStateFile) // The file would be outdated when the option is set again.
 	}

@@ -130,7 +130,7 @@ func (n nodeCluster) Watch(size int) (<-chan *cluster.View, func()) {
 }
 
 // OfNode adapts a cluster node to the [Cluster] interface.
-func OfNode(n *node.Node) Cluster { return nodeCluster{n} }
+func OfNode(n *node.Node) Cluster { return nodeCluster{Node: n} }
 
 // Agent implements Open Horizon's agent API for this node. Its methods are safe for concurrent use.
 type Agent struct {

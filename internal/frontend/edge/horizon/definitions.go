@@ -104,7 +104,7 @@ func (a *Agent) refreshDefinitions() []definition {
 	list, changed := reconcile(*d.now.Load(), a.activeDefinitions())
 	if changed || d.unsaved {
 		d.now.Store(&list)
-		err := a.cfg.Folder.Save(definitionsFile, savedDefinitions{list})
+		err := a.cfg.Folder.Save(definitionsFile, savedDefinitions{List: list})
 		if err != nil && !d.unsaved {
 			a.log.Error("cannot save the definitions of applications", "error", err)
 		}

@@ -67,7 +67,7 @@ func (p *Part) loadRegistration(deps *Deps) (j clusternode.Joining, err error) {
 	if err != nil {
 		deps.Log.Error("cannot read the saved registration, so the node starts from the options in [agent]: " +
 			base.OneLine(err.Error()))
-		p.start, err = Initial(emptyFolder{deps.State}, *deps.Config.Agent)
+		p.start, err = Initial(emptyFolder{Folder: deps.State}, *deps.Config.Agent)
 	}
 	if err != nil {
 		return j, err

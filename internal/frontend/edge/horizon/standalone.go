@@ -17,7 +17,7 @@ func newStandalone(identifier string) standalone {
 		State:    cluster.InstanceRunning,
 		Modes:    cluster.Modes{State: cluster.Operation, Master: identifier},
 	}
-	return standalone{&cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}}
+	return standalone{view: &cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}}
 }
 
 func (a *Agent) isStandalone() bool {
