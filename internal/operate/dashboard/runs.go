@@ -198,7 +198,8 @@ func (d *Dashboard) lastLine(ctx context.Context, name string, run *Run) string 
 		return ""
 	}
 	last := lines[len(lines)-1]
-	if last.Time == "" { // The line is from a file that logrotate has made, and may belong to another run.
+	// The time is empty or too early if the daemon has not recorded it. The line may then belong to another run.
+	if last.Time < run.since.UTC().Format(output.TimeFormat) {
 		return ""
 	}
 	return last.Text

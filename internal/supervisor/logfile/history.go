@@ -51,9 +51,6 @@ type File struct {
 	mode uint32
 }
 
-// IsRotated reports whether f was not the current file when the History was opened.
-func (f File) IsRotated() bool { return f.number > 0 }
-
 // A Position identifies a byte in a History. The zero value stands for the beginning or the end.
 type Position struct {
 	// File is the ID of the file that contains the byte.

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,7 +17,7 @@ import (
 )
 
 // A Mark records when, and from which process, the output at a log offset was read. It applies to all bytes up
-// to the next Mark.
+// to the next Mark, or up to End. Output can lack a mark, for example because the daemon was killed before a flush.
 type Mark struct {
 	// File is the ID of the log file.
 	File   uint64
@@ -24,6 +25,22 @@ type Mark struct {
 	Time   time.Time
 	PID    int
 	Author Author
+	// End, if not zero, is the offset at which the output of this mark ends.
+	End int64
+	// Changed, if not zero, is when the file was last modified before this mark. It is set if the preceding output
+	// was found in the file, and may therefore have no mark.
+	Changed time.Time
+}
+
+// Covers reports whether the byte at an offset between m and the next mark belongs to the output of m.
+func (m *Mark) Covers(offset int64) bool { return m.End == 0 || offset < m.End }
+
+// authorWith returns the Author of all output from m to the end of next, which is the next mark of the same file.
+func (m *Mark) authorWith(next Mark) Author {
+	if !m.Covers(next.Offset - 1) {
+		return 0
+	}
+	return m.Author.join(next.Author)
 }
 
 const (
@@ -116,7 +133,12 @@ func (l *LogIndex) Add(m Mark) {
 func (l *logMarks) add(m Mark) {
 	l.isReleased = false
 	continues := l.last.File == m.File && l.last.Offset <= m.Offset && l.last.PID == m.PID && l.last.Author == m.Author
-	if continues && !l.forced && m.Time.Sub(l.last.Time) < markInterval || l.index.closed {
+	if l.index.closed {
+		return
+	}
+	// A mark that has been flushed cannot be extended.
+	if n := len(l.unwritten); n > 0 && continues && !l.forced && m.Time.Sub(l.last.Time) < markInterval {
+		l.unwritten[n-1].End = m.End
 		return
 	}
 	if m.Time.Sub(l.index.cutoff) < time.Microsecond {
@@ -267,11 +289,12 @@ func thinMarks(marks []Mark) []Mark {
 		}
 		dropped := older[i+1]
 		if dropped.File == kept.File {
-			kept.Author = kept.Author.join(dropped.Author)
+			kept.Author, kept.End = kept.authorWith(dropped), dropped.End
 		} else if i+2 < len(marks) && marks[i+2].File == dropped.File {
 			// The first mark of a file takes the place of the second, so that the file's first lines keep a time.
 			next := &marks[i+2]
-			next.Offset, next.Time, next.Author = dropped.Offset, dropped.Time, next.Author.join(dropped.Author)
+			dropped.Author, dropped.PID, dropped.End = dropped.authorWith(*next), next.PID, next.End
+			*next = dropped
 		}
 		if kept.Author.IsSeveral() {
 			kept.PID = 0
@@ -308,6 +331,10 @@ func replaceFile(name string, data []byte) error {
 // file has this ID.
 const authorRecord = 0
 
+// boundsRecord is the PID of an authorRecord that holds End and Changed of the next mark instead of an Author. They are
+// in the fields of the offset and the time.
+const boundsRecord = math.MaxUint64
+
 func encodeMarks(to []byte, marks []Mark) []byte {
 	to = slices.Grow(to, markSize*(len(marks)+1))
 	record := func(fields ...uint64) {
@@ -316,10 +343,14 @@ func encodeMarks(to []byte, marks []Mark) []byte {
 		}
 	}
 	authors := map[int]Author{}
-	for _, m := range marks {
+	for i, m := range marks {
 		if author, isKnown := authors[m.PID]; !isKnown || author != m.Author {
 			authors[m.PID] = m.Author
 			record(authorRecord, uint64(m.Author), 0, uint64(m.PID))
+		}
+		isContinued := i+1 < len(marks) && marks[i+1].File == m.File && marks[i+1].Offset == m.End
+		if !m.Changed.IsZero() || m.End != 0 && !isContinued {
+			record(authorRecord, uint64(m.End), uint64(max(0, m.Changed.UnixMicro())), boundsRecord)
 		}
 		record(m.File, uint64(m.Offset), uint64(m.Time.UnixMicro()), uint64(m.PID))
 	}
@@ -336,15 +367,23 @@ func readMarks(name, path string) (marks []Mark) {
 	}
 	marks = make([]Mark, 0, len(data)/markSize)
 	authors := map[int]Author{}
+	var m Mark
 	for ; len(data) >= markSize; data = data[markSize:] {
 		n := func(i int) uint64 { return binary.LittleEndian.Uint64(data[8*i:]) }
 		pid := int(n(3))
-		if n(0) == authorRecord {
-			authors[pid] = Author(n(1))
-			continue
-		}
 		at := time.UnixMicro(int64(n(2)))
-		marks = append(marks, Mark{File: n(0), Offset: int64(n(1)), Time: at, PID: pid, Author: authors[pid]})
+		switch {
+		case n(0) != authorRecord:
+			m.File, m.Offset, m.Time, m.PID, m.Author = n(0), int64(n(1)), at, pid, authors[pid]
+			marks = append(marks, m)
+			m = Mark{}
+		case n(3) != boundsRecord:
+			authors[pid] = Author(n(1))
+		case n(2) == 0:
+			m = Mark{End: int64(n(1))}
+		default:
+			m = Mark{End: int64(n(1)), Changed: at}
+		}
 	}
 	return marks
 }

@@ -17,7 +17,7 @@ func (w *Writer) rotate() error {
 	info, err := w.file.Stat()
 	if err == nil && info.Size() < w.limit {
 		// Another process has truncated the file, for example logrotate with copytruncate.
-		w.log.measure(info.Size(), time.Now())
+		w.log.measure(info.Size(), info.ModTime(), time.Now())
 		return nil
 	}
 	if err == nil {

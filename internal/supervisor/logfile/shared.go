@@ -28,6 +28,8 @@ type sharedLog struct {
 	measured time.Time
 	// truncated is the approximate time at which another process truncated the file, or zero. The next mark resets it.
 	truncated time.Time
+	// changed is the modification time of output that a measurement has found in the file. The next write resets it.
+	changed time.Time
 	// rotated is the argument of the last call of Rotate.
 	rotated time.Time
 	// index is the index that received the last mark. It is nil before the first mark.
@@ -90,7 +92,7 @@ func (w *Writer) leave() {
 // or if that file already has a sharedLog.
 func (l *sharedLog) moveTo(key fileKey) bool {
 	sharedLogs.CompareAndDelete(l.key, l)
-	l.key, l.size, l.end, l.truncated = fileKey{}, 0, 0, time.Time{}
+	l.key, l.size, l.end, l.truncated, l.changed = fileKey{}, 0, 0, time.Time{}, time.Time{}
 	if key == (fileKey{}) {
 		return false
 	}
@@ -111,8 +113,11 @@ func (w *Writer) follow() {
 	}
 }
 
-// measure records the real size of the file, and detects a truncation.
-func (l *sharedLog) measure(size int64, now time.Time) {
+// measure records the real size and modification time of the file, and detects a truncation.
+func (l *sharedLog) measure(size int64, changed, now time.Time) {
+	if size > l.end {
+		l.changed = changed
+	}
 	if size < l.end {
 		// Another process has truncated the file, for example logrotate with copytruncate. The present content was
 		// written within checkInterval of the last measurement, because a later write would have measured again.
@@ -121,12 +126,13 @@ func (l *sharedLog) measure(size int64, now time.Time) {
 	l.size, l.end, l.measured = min(l.size, size), size, now
 }
 
-// mark records the origin of the chunk that is written next.
-func (l *sharedLog) mark(from Origin, now time.Time) {
-	m := Mark{File: l.key.id, Offset: l.end, Time: now, PID: from.PID, Author: from.Author}
+// mark records the origin of the chunk that is written next, which has the given size.
+func (l *sharedLog) mark(from Origin, size int, now time.Time) {
+	m := Mark{File: l.key.id, Offset: l.end, Time: now, PID: from.PID, Author: from.Author, Changed: l.changed}
 	if from.Index == nil || l.index != nil && l.index.path != from.Index.path {
 		// Each path of the file has its own index. The index of the previous mark gets this mark too, because it would
-		// otherwise attribute the chunk to the previous author.
+		// otherwise attribute the chunk to the previous author. The mark has no End, because that index gets no
+		// marks for the chunks that follow.
 		l.index.Add(m)
 	}
 	if from.Index == nil {
@@ -140,6 +146,7 @@ func (l *sharedLog) mark(from Origin, now time.Time) {
 		from.Index.Add(first)
 	}
 	l.index, l.truncated = from.Index, time.Time{}
+	m.End = m.Offset + int64(size)
 	l.index.Add(m)
 }
 

@@ -172,18 +172,36 @@ func TestThinnedMarksNameNoWrongAuthor(t *testing.T) {
 	}
 }
 
+// Thinning must not give an author to output that had no mark.
+func TestThinnedMarksCoverNoUnmarkedOutput(t *testing.T) {
+	marks := make([]Mark, 8)
+	for i := range marks {
+		marks[i] = Mark{Offset: int64(10 * i), End: int64(10*i + 10), Author: AuthorOf("a", "stdout")}
+	}
+	marks[0].End, marks[3].End = 5, 35
+	got := thinMarks(marks)
+	if got[0].Author != 0 || got[1].Author == 0 || !got[1].Covers(34) || got[1].Covers(35) {
+		t.Errorf("got %v", got[:2])
+	}
+}
+
 func TestMarksFormatIsStable(t *testing.T) {
 	const (
 		author = "0000000000000000" + "f21e724819e1a05e" + "0000000000000000" + "2a00000000000000"
+		bounds = "0000000000000000" + "2000000000000000" + "8000000000000000" + "ffffffffffffffff"
 		mark   = "0700000000000000" + "1000000000000000" + "0001000000000000" + "2a00000000000000"
 	)
-	// Release 0.6 wrote no author records.
-	for stored, by := range map[string]Author{mark: 0, author + mark: AuthorOf("web", "stderr")} {
+	// Release 0.6 wrote only the marks themselves.
+	web := AuthorOf("web", "stderr")
+	for stored, by := range map[string]Author{mark: 0, author + mark: web, author + bounds + mark: web} {
 		data, err := hex.DecodeString(stored)
 		mustSucceed(t, err)
 		name := filepath.Join(t.TempDir(), "times")
 		mustSucceed(t, os.WriteFile(name, append([]byte("/log\n"), data...), 0o600))
 		want := []Mark{{File: 7, Offset: 16, Time: time.UnixMicro(256), PID: 42, Author: by}}
+		if strings.Contains(stored, bounds) {
+			want[0].End, want[0].Changed = 32, time.UnixMicro(128)
+		}
 		if got := readMarks(name, "/log"); !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}

@@ -120,7 +120,7 @@ func (w *Writer) WriteFrom(from Origin, p []byte) (n int, err error) {
 	if err := w.checkFile(now); err != nil {
 		return w.hold(p, err)
 	}
-	w.log.mark(from, now)
+	w.log.mark(from, len(p), now)
 	n, err = w.append(p)
 	if err == nil && w.maxBytes > 0 && w.log.size >= w.limit {
 		err = w.rotate()
@@ -133,6 +133,7 @@ func (w *Writer) append(p []byte) (int, error) {
 	n, err := w.write(w.file, p)
 	w.log.size += int64(n)
 	w.log.end += int64(n)
+	w.log.changed = time.Time{}
 	return n, err
 }
 
@@ -181,7 +182,7 @@ func (w *Writer) checkFile(now time.Time) error {
 	if unix.Fstat(int(w.file.Fd()), &s) != nil {
 		return nil // The write reports what is wrong.
 	}
-	w.log.measure(s.Size, now)
+	w.log.measure(s.Size, time.Unix(s.Mtim.Unix()), now)
 	if s.Nlink == 0 {
 		// If logrotate or another Writer has already created a new file, the callback is not called.
 		_, missing := os.Lstat(w.path)
@@ -258,7 +259,7 @@ func (w *Writer) open() error {
 			return w.writeHeld()
 		}
 		if w.isNamed(info) || mismatches == maxMismatches {
-			w.log.measure(info.Size(), time.Now())
+			w.log.measure(info.Size(), info.ModTime(), time.Now())
 			w.log.size = info.Size()
 			return w.writeHeld()
 		}

@@ -76,6 +76,9 @@ func (q *Query) matches(text []byte) bool {
 	return q.Grep.MatchString(q.Hider.Hide(string(text)))
 }
 
-func (b bounds) contains(time string) bool {
-	return time >= b.since && (b.until == "" || time <= b.until)
+func (b bounds) contains(time string) bool { return b.overlaps(time, time) }
+
+// overlaps reports whether any time from earliest to latest is within the bounds.
+func (b bounds) overlaps(earliest, latest string) bool {
+	return latest >= b.since && (b.until == "" || earliest <= b.until)
 }

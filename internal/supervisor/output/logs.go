@@ -90,8 +90,7 @@ func (l *Logs) newestOf(
 		if f.b.until != "" && one.Time > f.b.until {
 			continue
 		}
-		isTooOld := one.Time < f.b.since && !f.isUndated
-		if isTooOld || len(lines) == q.Limit || len(found) == q.Limit && one.Time < found[0].Time {
+		if f.latest < f.b.since || len(lines) == q.Limit || len(found) == q.Limit && f.latest < found[0].Time {
 			break
 		}
 		if wanted {

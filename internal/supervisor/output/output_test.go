@@ -64,7 +64,9 @@ func (l *lab) write(name string, ms int, text string) {
 		l.t.Fatal(err)
 	}
 	at := begin.Add(time.Duration(ms) * time.Millisecond)
-	l.marks.ForLog(w.Path()).Add(logfile.Mark{File: logfile.ID(file), Offset: info.Size(), Time: at, PID: 7})
+	// Content that no mark covers dates from the start.
+	mark := logfile.Mark{File: logfile.ID(file), Offset: info.Size(), Time: at, PID: 7, Changed: begin}
+	l.marks.ForLog(w.Path()).Add(mark)
 	if _, err := w.Write([]byte(text)); err != nil {
 		l.t.Fatal(err)
 	}

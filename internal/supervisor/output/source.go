@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -64,8 +65,8 @@ type lineFilter struct {
 	// file is the ID of the file that contained the previous line.
 	file  uint64
 	marks []logfile.Mark
-	// isUndated is true if the lines of that file have no times, and may be newer than Query.Since. See isUndatedSince.
-	isUndated bool
+	// changed is the modification time of that file.
+	changed time.Time
 	// beganLater is true if that file began after Query.Until, because the next older file was modified after that time.
 	beganLater bool
 	// cutoff is the offset in that file of the first output after Query.Until.
@@ -73,16 +74,25 @@ type lineFilter struct {
 	last   *logfile.Mark
 	// time caches the formatted time of the mark in last.
 	time string
+	// boundText caches the formatted value of bound, which is the last result of latestBefore.
+	bound     time.Time
+	boundText string
+	// latest is the latest time at which the previous line can have been written. It is the time of that line, unless
+	// no mark covers the line.
+	latest string
 }
 
 func (l *Logs) newFilter(log *file, h *logfile.History, q *Query) lineFilter {
 	return lineFilter{log: log, history: h, node: l.Node, index: l.Marks, q: q, b: q.bounds()}
 }
 
-// isUndatedSince reports whether the i-th file of a log is a rotated file without marks that has changed since the
-// given time. logrotate makes such files when it copies or compresses. Their lines have no times, so all are shown.
-func isUndatedSince(h *logfile.History, i int, marks []logfile.Mark, since time.Time) bool {
-	return i >= 0 && h.Files()[i].IsRotated() && len(marks) == 0 && !h.Files()[i].Changed.Before(since)
+// latestBefore returns the latest time at which the output before the i-th mark can have been written. The index after
+// the last mark stands for the end of the file.
+func (f *lineFilter) latestBefore(i int) time.Time {
+	if i == len(f.marks) {
+		return f.changed
+	}
+	return cmp.Or(f.marks[i].Changed, f.marks[i].Time)
 }
 
 // loadMarks reads the time marks of a file. The file is already open, so the marks cover all data that will be
@@ -91,7 +101,7 @@ func (f *lineFilter) loadMarks(file uint64) {
 	f.file = file
 	f.marks = f.index.Read(f.log.paths...)[file]
 	files, at := f.history.Files(), f.history.Index(file)
-	f.isUndated = !f.log.Formatted && isUndatedSince(f.history, at, f.marks, f.q.Since)
+	f.changed = files[at].Changed
 	f.beganLater = !f.q.Until.IsZero() && at+1 < len(files) && files[at+1].Changed.After(f.q.Until)
 	f.cutoff = math.MaxInt64
 	if i := slices.IndexFunc(f.marks, func(m logfile.Mark) bool { return m.Time.After(f.q.Until) }); i >= 0 &&
@@ -102,11 +112,15 @@ func (f *lineFilter) loadMarks(file uint64) {
 
 // convert returns a log line as a Line and reports whether it matches the query. The time is empty if no mark
 // precedes the end of the line. For a line that does not match, only the time is meaningful.
+//
+// A line that no mark covers has no known author, and matches if it may have been written within the period. Such lines
+// remain when the daemon is killed, and when logrotate copies or compresses a file.
 func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 	line = Line{Node: f.node, Name: f.log.Name, Stream: f.log.Stream}
 	if f.log.Formatted {
 		if e, ok := logfile.ParseEntry(l.Text); ok {
 			line.Time = formatTime(e.Time)
+			f.latest = line.Time
 			line.PID = e.PID
 			line.Text = e.Text
 			isSelected := e.Name == "" || f.log.attribute(&line, logfile.AuthorOf(e.Name, e.Stream), f.q)
@@ -118,15 +132,24 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 	}
 	// A line gets the time of its last byte, as it does in a Follower.
 	end := l.Offset + int64(len(l.Text))
-	if i := sort.Search(len(f.marks), func(i int) bool { return f.marks[i].Offset > end }); i > 0 {
-		if m := &f.marks[i-1]; m != f.last {
+	next := sort.Search(len(f.marks), func(i int) bool { return f.marks[i].Offset > end })
+	if next > 0 {
+		if m := &f.marks[next-1]; m != f.last {
 			f.last, f.time = m, formatTime(m.Time)
 		}
 		line.Time = f.time
+	}
+	if next > 0 && f.last.Covers(l.Offset) {
+		f.latest = line.Time
 		line.PID = f.last.PID
 		if !f.log.attribute(&line, f.last.Author, f.q) {
 			return line, false
 		}
+	} else {
+		if at := f.latestBefore(next); !at.Equal(f.bound) {
+			f.bound, f.boundText = at, formatTime(at)
+		}
+		f.latest = max(line.Time, f.boundText)
 	}
 	if f.q.OnPartial != nil && l.Offset < f.cutoff && (l.IsPartial || end >= f.cutoff) {
 		line.Text = string(l.Text[:min(int64(len(l.Text)), f.cutoff-l.Offset)])
@@ -134,7 +157,8 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 			return line, false
 		}
 	}
-	isInRange := f.b.contains(line.Time) || f.isUndated && !f.beganLater
+	// The bounds of a line in a formatted log are too wide to be of use, because the lines around it have no marks.
+	isInRange := f.b.contains(line.Time) || !f.log.Formatted && !f.beganLater && f.b.overlaps(line.Time, f.latest)
 	if line.Time < f.log.NotBefore || !isInRange || !f.q.matches(l.Text) {
 		return line, false
 	}
@@ -183,20 +207,17 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 		marks := all[id]
 		return len(marks) > 0 && marks[0].Offset == 0 && !marks[0].Time.After(since)
 	}
-	files, first := h.Files(), logfile.Position{}
+	files := h.Files()
 	for i := len(files) - 1; i >= 0; i-- { // Start with the oldest file.
 		// Allow a second of slack, because modification times are less precise than marks.
 		if i > 0 && files[i].Changed.Before(since.Add(-time.Second)) {
 			continue
 		}
-		if first.File == 0 {
-			first.File = files[i].ID
-		}
 		marks := all[files[i].ID]
-		if isUndatedSince(h, i, marks, since) {
+		if len(marks) == 0 {
 			return logfile.Position{File: files[i].ID}
 		}
-		if len(marks) == 0 || marks[len(marks)-1].Time.Before(since) && i > 0 && begins(files[i-1].ID) {
+		if marks[len(marks)-1].Time.Before(since) && i > 0 && begins(files[i-1].ID) {
 			continue
 		}
 		at := logfile.Position{File: files[i].ID}
@@ -205,7 +226,7 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 		}
 		return lineStart(h, at)
 	}
-	return first
+	return logfile.Position{}
 }
 
 // lineStart returns the start of the line that contains a position, or of the preceding line.
