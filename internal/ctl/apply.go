@@ -50,7 +50,7 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 		wait, err = in.waitTime()
 	}
 	if err == nil && !in.isSet("back") {
-		files, err = c.readSet(in.names)
+		files, err = c.readSet(in.names, in.text("set"))
 	}
 	if err != nil {
 		c.failOnStderr(exitInvalidArgs, "apply: %s", err)
@@ -108,8 +108,8 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 }
 
 // readSet reads the configuration files in the folder words[0], and lists the skipped entries on standard
-// error.
-func (c *control) readSet(words []string) (rpc.Map, error) {
+// error. setName is the value of --set.
+func (c *control) readSet(words []string, setName string) (rpc.Map, error) {
 	if len(words) == 0 {
 		return nil, errors.New("requires exactly one of a folder, --back and --follow")
 	}
@@ -151,7 +151,7 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 	if len(others) > 0 {
 		c.noteSkippedFiles(others)
 	}
-	c.noteSubfolders(words[0], others)
+	c.noteSubfolders(words[0], setName, others)
 	if err := config.CheckSet(set); err != nil {
 		return nil, fmt.Errorf("%s: %w", words[0], err)
 	}
@@ -171,6 +171,9 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	if len(plan.Errors) > 0 {
 		c.exitStatus = exitGeneric
 		return nil
+	}
+	if !in.isSet("back") { // The user cannot edit the files of an earlier set.
+		c.adviseOnCopies(ctx, plan)
 	}
 	c.announceDuration(plan)
 	ends := plan.Ends != ""
@@ -263,6 +266,7 @@ func (c *control) printPlanProblems(severity string, lines []string) {
 	for _, line := range lines {
 		fmt.Fprintf(c.errOut, "%s: %s\n", severity, console.Sanitize(line))
 	}
+	c.adviseOnPlanProblems(lines)
 }
 
 // printNodePlans prints the steps of a plan, and groups the nodes that have the same steps. It reports whether there

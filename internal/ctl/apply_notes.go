@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // This file has the remarks of apply. They go to standard error, because scripts read its standard output.
@@ -28,22 +29,29 @@ func (c *control) announceDuration(plan ops.SetPlan) {
 	}
 }
 
-// noteSkippedFiles lists the entries of a folder that do not belong to its set. On a terminal, it also explains that
-// a set does not copy scripts to the nodes.
+// noteSkippedFiles lists the entries of a folder that do not belong to its set. On a terminal, it also explains
+// which files a set has, and that it does not copy scripts to the nodes.
 func (c *control) noteSkippedFiles(names []string) {
 	reason := ""
 	if isTerminal(c.errOut) {
-		reason = " (a set carries no code: install scripts on each node, or deploy them as an app)"
+		reason = " (a set has only the visible files *.conf, *.ini, *.xml and *.tmpl. " +
+			"It carries no code: install scripts on each node, or deploy them as an app)"
 	}
 	c.notef("left out: %s%s", strings.Join(names, ", "), reason)
 }
 
 // noteSubfolders explains that a set cannot have subfolders, if a skipped subfolder contains configuration files.
-func (c *control) noteSubfolders(folder string, leftOut []string) {
+func (c *control) noteSubfolders(folder, setName string, leftOut []string) {
+	command := "apply"
+	if setName != "" {
+		command += " --set " + setName
+	}
 	for _, name := range leftOut {
-		files, _ := config.Set{Dir: filepath.Join(folder, name)}.Files("") // Most entries are no folders.
+		subfolder := filepath.Join(folder, name)
+		files, _ := config.Set{Dir: subfolder}.Files("") // Most entries are no folders.
 		if len(files) > 0 && !strings.HasPrefix(name, ".") {
 			c.notef("a set has no subfolders: if %s belongs to it, move that file into %s", files[0], folder)
+			c.advisef("If that subfolder is the whole set, name it instead: %s %s", command, console.QuoteWord(subfolder+"/"))
 		}
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
 	"github.com/supvisors/supvisors/internal/lib/transit"
+	"github.com/supvisors/supvisors/internal/state/history/crash"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -50,7 +52,7 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 		c.printf("nothing is wrong")
 	}
 	if page, isTerminal := c.terminalPage(); isTerminal {
-		page.Problems(c.labelOutages(ctx, found))
+		page.Problems(c.adviseOnSharedPorts(ctx, c.labelOutages(ctx, found)))
 	} else {
 		for _, p := range found {
 			c.printProblem("", p.Lines(in.nodePrefix(p.Node)))
@@ -84,6 +86,41 @@ func (c *control) labelOutages(ctx context.Context, problems []ops.Problem) []op
 		problems = view.LabelOutage(problems, app)
 	}
 	return problems
+}
+
+// adviseOnSharedPorts extends the hint for each program that has several replicas on one node, and whose output says
+// that something is in use.
+func (c *control) adviseOnSharedPorts(ctx context.Context, problems []ops.Problem) []ops.Problem {
+	showsConflict := func(p ops.Problem) bool { return crash.ShowsConflict(p.Evidence) }
+	if !slices.ContainsFunc(problems, showsConflict) {
+		return problems
+	}
+	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
+	defer cancel()
+	programs, _ := c.fetchReplicas(ctx, nil) // After an error, the problems keep their hints.
+	isCrowded := map[string]bool{}
+	for _, program := range programs {
+		isCrowded[program.Namespec()] = sharesNode(program.Replicas)
+	}
+	for i, p := range problems {
+		if isCrowded[p.Name] && showsConflict(p) {
+			problems[i].Hint = "if its replicas share a fixed port, set the option port and write %(port)d in the command, " +
+				"or set max_per_node=1; otherwise " + p.Hint
+		}
+	}
+	return problems
+}
+
+// sharesNode reports whether two of the replicas have the same node.
+func sharesNode(replicas []operation.Replica) bool {
+	isTaken := map[string]bool{}
+	for _, r := range replicas {
+		if r.Node != "" && isTaken[r.Node] {
+			return true
+		}
+		isTaken[r.Node] = true
+	}
+	return false
 }
 
 func (c *control) printProblem(indent string, lines []string) {

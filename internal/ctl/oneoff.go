@@ -23,7 +23,7 @@ func validateOneOff(in *invocation) *usageError {
 	text := ""
 	switch node := in.text("nodes"); {
 	case len(in.names) < 2:
-		text = "run requires an app and a command, such as: run shop:web -- ls -l"
+		text = "run requires an app and a command, such as: run shop:web -- ls -l. To run a job now, write: start NAME"
 	case node == "all" || strings.Contains(node, ","):
 		text = "run: --nodes must name one node, because the command runs once"
 	default:

@@ -153,6 +153,7 @@ func (c *control) showRollout(ctx context.Context, r ops.Rollout, o showOptions)
 		addresses = c.awaitAddresses(ctx, name, timerStart)
 	}
 	c.printDuration(o, f.times)
+	c.adviseOnFailedRollout(f.cause)
 	for _, line := range addresses {
 		c.printLines(line)
 	}

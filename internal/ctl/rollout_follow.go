@@ -39,6 +39,8 @@ type follower struct {
 	times *ops.RolloutTimes
 	// isWithdrawn is true once the daemon has reported a rollback.
 	isWithdrawn bool
+	// cause says why the roll-out has failed. It is empty if nothing has failed.
+	cause string
 }
 
 // commonOutput holds the lines with which the output of all nodes begins, so that a terminal shows them once.
@@ -85,7 +87,7 @@ func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (s
 		f.shown[line] = true
 	}
 	lines := r.Lines
-	state, f.isWithdrawn = r.State, r.Withdrawn
+	state, f.isWithdrawn, f.cause = r.State, r.Withdrawn, r.Cause
 	// Command output must follow the first progress line, so the loop below polls even if the roll-out has
 	// ended.
 	if f.wantsOutput {
@@ -104,7 +106,7 @@ func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (s
 		for _, line := range output {
 			f.printf("%s | %s", console.Sanitize(line.Node), console.Sanitize(line.Text))
 		}
-		state, f.isWithdrawn = r.State, r.Withdrawn
+		state, f.isWithdrawn, f.cause = r.State, r.Withdrawn, r.Cause
 		f.display.update(r, f.takeNewLines(r.Lines), state != "running")
 	}
 	return state, nil

@@ -12,6 +12,7 @@ import (
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/lib/cmdline"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/lib/transit"
@@ -67,6 +68,9 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	for _, name := range c.completeManaged(ctx, in.command, nil) {
 		known.names[name] = true
 	}
+	if len(words) == 1 && c.adviseOnWholeGroup(in, words[0], known) { // Among several words, another may be unknown.
+		return
+	}
 	takesProcessOrGroup := kind == argProcess || kind == argGroup
 	mayExplain := !c.hidesAdvice || in.name == "why"
 	readsFiles := takesProcessOrGroup && mayExplain
@@ -90,6 +94,22 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 			c.adviseOnUndefinedName(ctx, word)
 		}
 	}
+}
+
+// adviseOnWholeGroup names the spelling with which clear and pid accept a group. As in Supervisor, they refuse "group:*"
+// for a group without replicas. It reports whether word is such a name.
+func (c *control) adviseOnWholeGroup(in *invocation, word string, known validNames) bool {
+	spec := process.ParseNamespec(word)
+	if in.name != "clear" && in.name != "pid" || !spec.WholeGroup() || !known.groups[spec.Group] {
+		return false
+	}
+	spelling := spec.Group + ":?*"
+	if known.names[spec.Group] { // The pattern does not match a process that has the name of its group.
+		spelling = spec.Group
+	}
+	c.adviseOnScreen("%s: %s refuses this form, as in Supervisor; write: %[2]s %s",
+		word, in.name, console.QuoteWord(spelling))
+	return true
 }
 
 // splitNameArguments returns the arguments of a command that are names or patterns, and their kind.

@@ -139,6 +139,7 @@ func (c *control) reportNative(name string, w errorWording, err error) error {
 	if m.advice != "" {
 		c.advisef("%s", m.advice)
 	}
+	c.adviseOnRefusal(reason)
 	c.sawUnknownName = c.sawUnknownName || isFault(err, rpc.BadName)
 	return nil
 }

@@ -14,3 +14,11 @@ func CutHint(encoded string) (text, hint string) {
 	text, hint, _ = strings.Cut(encoded, hintSeparator)
 	return text, hint
 }
+
+// These phrases are parts of faults that have no code of their own. Scripts read those faults, so the daemon adds no
+// advice to them. The client recognizes a phrase, and prints the advice itself.
+const (
+	NoSuchAppPhrase   = "no app has that name"
+	NotDeployedPhrase = "is not a deployed app"
+	NoFleetPhrase     = "set fleet=true in [supervisord]"
+)

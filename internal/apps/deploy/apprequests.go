@@ -103,8 +103,7 @@ func (p *Part) Undeploy(ctx context.Context, name string) (ops.Rollout, error) {
 	last := rolloutFor(c.rollouts, p.apps.subject(name))
 	hasRemains := c.isApp(name) || c.hasSetAside(name) || len(view.Settings.SecretValues(name)) > 0
 	if last.Complete().Number == 0 && (!hasRemains || slices.ContainsFunc(view.ProgramsOf(name), isOther)) {
-		return ops.Rollout{}, rpc.NewFault(rpc.BadName, name+" is not a deployed app; supervisorctl releases lists them. "+
-			"To remove a program of a set, delete its section, and run supervisorctl apply on the folder")
+		return ops.Rollout{}, rpc.NewFault(rpc.BadName, name+" "+ops.NotDeployedPhrase+"; supervisorctl releases lists them")
 	}
 	q := preflightRequest{Subject: p.apps.subject(name), ReusesVersion: true}
 	t, err := p.draftApp(ctx, c, q, methods.RolloutOptions{Parallel: 1})

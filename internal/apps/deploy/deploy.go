@@ -55,8 +55,7 @@ func (c clusterStatus) releaseTerms(name string) (all releaseTerms, err error) {
 		}
 	}
 	if !found {
-		return all, rpc.NewFault(rpc.BadName, "no node has a section [release:"+name+"], and no app has that name. "+
-			"The programs of a set roll out with supervisorctl apply, and roll back with supervisorctl apply --back")
+		return all, rpc.NewFault(rpc.BadName, "no node has a section [release:"+name+"], and "+ops.NoSuchAppPhrase)
 	}
 	return all, all.authorizeReading(name)
 }

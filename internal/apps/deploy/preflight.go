@@ -224,7 +224,7 @@ func (d *driver) preflightCluster(
 	case q.IsOfNewcomer:
 		return t, ctx.Err()
 	case len(t.Nodes) == 0:
-		return nil, noParticipantsFault(q.Subject, t.skipReasons.lines())
+		return nil, failedFault("no node takes part in the roll-out; %s", strings.Join(t.skipReasons.lines(), "; "))
 	case o.First != "" && first < 0:
 		return nil, failedFault("%s cannot be the first node of the roll-out (--first): "+
 			"the nodes that take part are %s", o.First,
@@ -391,14 +391,4 @@ func asFault(err error) *rpc.Fault {
 		return rpc.NewFault(rpc.StillRunning, err.Error())
 	}
 	return rpc.NewFault(rpc.Failed, err.Error())
-}
-
-// noParticipantsFault returns the error for a roll-out that every node skips. A release needs a section on the nodes,
-// whereas the commands that form a cluster prepare a host for sets and apps.
-func noParticipantsFault(subject rollout.Subject, reasons []string) error {
-	text := "no node takes part in the roll-out; " + strings.Join(reasons, "; ")
-	if subject.Kind() != rollout.Release {
-		text += ". On a new host, supvisors cluster init or supvisors join sets fleet=true for you"
-	}
-	return failedFault("%s", text)
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/apps/appdir"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -59,7 +60,7 @@ func (s *sets) skipReason(name string) string { return fleetSkipReason(s.local.C
 func fleetSkipReason(cfg *config.Config, pluralKind, name string) string {
 	switch {
 	case !cfg.Supervisord.Fleet:
-		return "it takes no " + pluralKind + ": set fleet=true in [supervisord], and restart the daemon"
+		return "it takes no " + pluralKind + ": " + ops.NoFleetPhrase + ", and restart the daemon"
 	case cfg.RequiresSignedConfig() || cfg.RequiresSignedRules():
 		return "it takes no " + pluralKind + ", because it reads signed files only"
 	case config.CheckName(name) != nil:

@@ -178,10 +178,13 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 	m.add(name, name+" ("+s.State.String()+")", blockedBy)
 }
 
+// UnknownSuffix follows the name of a dependency that matches no known process.
+const UnknownSuffix = " (unknown)"
+
 // AddUnknown adds a dependency that matches no known process.
 func (m *Missing) AddUnknown(need process.Dependency) {
 	m.HasUnknown = true
-	m.add(need.Name, need.String()+" (unknown)", need.Name)
+	m.add(need.Name, need.String()+UnknownSuffix, need.Name)
 }
 
 // AddPending adds a dependency on a program whose replicas the Master has yet to start.

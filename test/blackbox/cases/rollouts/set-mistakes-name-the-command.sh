@@ -1,6 +1,6 @@
 #!/bin/bash
 # A newcomer makes the usual mistakes with a set. Each answer must name the right command, and that command must work.
-# A script must read nothing new on the standard output.
+# A script must read nothing new on the standard output, and the advice is not part of the daemon's faults.
 . "$(dirname "$0")/../lib.bash"
 port=29915
 conf </dev/null
@@ -13,7 +13,7 @@ sleeps() { [ "$(tr '\0' ' ' <"/proc/$(ctl pid worker:worker_0)/cmdline")" = "sle
 init=("$SUPERVISORD" cluster init -c "$d/s.conf" --port "127.0.0.1:$port" --yes --restart)
 
 write_worker 1000
-ends_with 1 'supvisors cluster init' ctl apply --yes programs/
+ends_with 1 $'restart the daemon\n.*supvisors cluster init' ctl apply --yes programs/
 if [ "$(id -u)" = 0 ]; then
 	chmod a+rx "$d"
 	cp "$SUPERVISORD" "$d/supvisors" # The other user may not be able to reach the binary.
@@ -39,20 +39,20 @@ mv valid.conf s.conf
 apply programs/
 soon sleeps 2000 || timed_out "apply has not changed the worker"
 
-ends_with 1 'supervisorctl apply --back' ctl rollback worker
+ends_with 1 $'no app has that name\n.*supervisorctl apply --back' ctl rollback worker
 apply --back
 soon sleeps 1000 || timed_out "apply --back has not restored the worker"
 
 printf '#!/bin/sh\nexec sleep 3000\n' >programs/work.sh
 chmod +x programs/work.sh
 printf '[program:worker]\ncommand=./work.sh\nreplicas=1\n' >programs/worker.conf
-ends_with 0 'left out: work.sh .a set carries no code' ctl_on_terminal apply --plan programs/
+ends_with 0 'left out: work.sh .a set has only the visible files \*.conf.*carries no code' ctl_on_terminal apply --plan programs/
 mv programs/work.sh "$d/installed.sh"
 sed -i "s|./work.sh|$d/installed.sh|" programs/worker.conf
 apply programs/
 soon sleeps 3000 || timed_out "the installed script does not run"
 
-ends_with 1 'delete its section.*supervisorctl apply' ctl undeploy worker --yes
+ends_with 1 $'releases lists them\n.*delete its section.*supervisorctl apply' ctl undeploy worker --yes
 ends_with 0 'still running.*delete its section.*apply FOLDER' ctl_on_terminal remove worker
 ends_with 0 stopped ctl stop worker
 ends_with 0 'removed process group.*delete its section.*apply FOLDER' ctl_on_terminal remove worker
