@@ -3,13 +3,12 @@ package ctl
 import (
 	"context"
 	"slices"
+	"strings"
 
-	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
 	"github.com/supvisors/supvisors/internal/lib/transit"
-	"github.com/supvisors/supvisors/internal/state/history/crash"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -88,39 +87,26 @@ func (c *control) labelOutages(ctx context.Context, problems []ops.Problem) []op
 	return problems
 }
 
-// adviseOnSharedPorts extends the hint for each program that has several replicas on one node, and whose output says
-// that something is in use.
+// adviseOnSharedPorts extends the hint for each program whose replicas, as ops.why reports, may share a fixed port.
 func (c *control) adviseOnSharedPorts(ctx context.Context, problems []ops.Problem) []ops.Problem {
-	showsConflict := func(p ops.Problem) bool { return crash.ShowsConflict(p.Evidence) }
-	if !slices.ContainsFunc(problems, showsConflict) {
-		return problems
-	}
 	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
 	defer cancel()
-	programs, _ := c.fetchReplicas(ctx, nil) // After an error, the problems keep their hints.
-	isCrowded := map[string]bool{}
-	for _, program := range programs {
-		isCrowded[program.Namespec()] = sharesNode(program.Replicas)
-	}
-	for i, p := range problems {
-		if isCrowded[p.Name] && showsConflict(p) {
-			problems[i].Hint = "if its replicas share a fixed port, set the option port and write %(port)d in the command, " +
-				"or set max_per_node=1; otherwise " + p.Hint
+	var names []string
+	for _, p := range problems {
+		if hasFailingReplicas := len(p.Processes) > 0 && p.Failures > 0; hasFailingReplicas {
+			names = append(names, p.Name)
 		}
+	}
+	for _, name := range firstNames(names) {
+		why, _ := fetch[view.Explanation](ctx, c, "ops.why", name) // After an error, the problem keeps its hint.
+		if !strings.Contains(why.Text, ops.SharedPortLine) {
+			continue
+		}
+		i := slices.IndexFunc(problems, func(p ops.Problem) bool { return p.Name == name && p.Failures > 0 })
+		problems[i].Hint = "if its replicas share a fixed port, set the option port and write %(port)d in the command, " +
+			"or set max_per_node=1; otherwise " + problems[i].Hint
 	}
 	return problems
-}
-
-// sharesNode reports whether two of the replicas have the same node.
-func sharesNode(replicas []operation.Replica) bool {
-	isTaken := map[string]bool{}
-	for _, r := range replicas {
-		if r.Node != "" && isTaken[r.Node] {
-			return true
-		}
-		isTaken[r.Node] = true
-	}
-	return false
 }
 
 func (c *control) printProblem(indent string, lines []string) {

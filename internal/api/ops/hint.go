@@ -22,3 +22,6 @@ const (
 	NotDeployedPhrase = "is not a deployed app"
 	NoFleetPhrase     = "set fleet=true in [supervisord]"
 )
+
+// SharedPortLine is the line of ops.why for replicas without the option port that fail because something is in use.
+const SharedPortLine = "the replicas on a node share any fixed port; set the option port, and write %(port)d in the command"

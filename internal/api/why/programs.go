@@ -97,7 +97,7 @@ func describeSharedPort(p *cluster.ProgramView, problems []doctor.Problem) []str
 	if hasPort || !mayShareNode || !slices.ContainsFunc(problems, showsConflict) {
 		return nil
 	}
-	return []string{"the replicas on a node share any fixed port; set the option port, and write %(port)d in the command"}
+	return []string{ops.SharedPortLine}
 }
 
 // describeFailingPaths returns the lines of ops.why about the failed requests to the programs.
