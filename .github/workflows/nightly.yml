@@ -22,6 +22,7 @@ jobs:
           - race
           - faults
           - nemesis
+          - histories
           - links
           - steady
           - pairs

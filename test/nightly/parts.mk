@@ -14,8 +14,8 @@ RELEASES ?= c0bfcd34 51f60cf3 bdf2ba0a 73eea01c f4466b3b 6b3611c5
 HARNESS = test/blackbox/harness
 RUN_SCRIPT = $(BUILT) PYTHONPATH=$(HARNESS) python3 -B
 
-PARTS = long race sim sim-new planted fuzz faults nemesis links steady pairs apps stacks ansible peer upgrade packages systemd platforms \
-	windows cross-client bench vulncheck
+PARTS = long race sim sim-new planted fuzz faults nemesis histories links steady pairs apps stacks ansible peer upgrade packages systemd \
+	platforms windows cross-client bench vulncheck
 .PHONY: all $(PARTS)
 
 all: $(PARTS)
@@ -46,6 +46,10 @@ faults:
 
 nemesis:
 	test/nightly/nemesis/run
+
+histories:
+	status=0; test/nightly/nemesis/run histories $(HISTORIES) || status=1; \
+		test/nightly/nemesis/run histories $(HISTORIES) --on upgrade && exit $$status
 
 links:
 	test/nightly/links/run
