@@ -42,7 +42,7 @@ require (
 	google.golang.org/protobuf v1.36.12
 	gopkg.in/ini.v1 v1.68.0
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78
-	mvdan.cc/sh/v3 v3.15.0
+	mvdan.cc/sh/v3 v3.13.1 // v3.15 rejects [[ in POSIX mode, so that shell.Args would insert no exec.
 )
 
 require (

@@ -19,6 +19,7 @@ func TestArgsInRealShell(t *testing.T) {
 		{line: "exec " + show, want: "PID"},
 		{line: `B=1 A="ä; $(echo b | cat)" ` + show + " 2>&1 # comment", want: "PID ä; b"},
 		{line: "cd / && export A=1\n" + show + ";", want: "PID 1"},
+		{line: "[[ -z a ]] 2>/dev/null || " + show, want: "PID"}, // On some systems, the shell is bash.
 		{line: "env echo a && env echo b", want: "a\nb"},
 		{line: "env false || env echo b", want: "b"},
 		{line: "env echo a | tr a b", want: "b"},
