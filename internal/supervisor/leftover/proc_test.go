@@ -56,7 +56,9 @@ func TestOnlyUnknownLeaderIsFoundByItsPipe(t *testing.T) {
 		_, write, inode := newPipe(t)
 		h := heir{stdout: write}
 		if !tt.isLeader {
-			h.group = unix.Getpgrp()
+			// The test's own group has no number if its leader is outside the PID namespace.
+			leader, _ := heir{}.start(t)
+			h.group = leader.PID
 		}
 		p, _ := h.start(t)
 		lost := []Child{{Files: [3]uint64{1: inode}}}
