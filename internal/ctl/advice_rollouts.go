@@ -78,7 +78,7 @@ func (c *control) adviseOnFailedRollout(cause string) {
 	}
 }
 
-// adviseOnCopies names the new processes that several nodes get, and that neither replicas nor rules place. Users may
+// adviseOnCopies names the new processes that every node gets, and that neither replicas nor rules place. Users may
 // expect the cluster to run such a program once, especially a job.
 func (c *control) adviseOnCopies(ctx context.Context, plan ops.SetPlan) {
 	names := listNewCopies(plan)
@@ -100,8 +100,8 @@ func (c *control) adviseOnCopies(ctx context.Context, plan ops.SetPlan) {
 	}
 }
 
-// listNewCopies returns the processes that a plan adds to several nodes, unless it changes their count of replicas or
-// the rules of their group.
+// listNewCopies returns the processes that a plan adds to every node of a cluster, unless it changes their count of
+// replicas or the rules of their group. If only some nodes get a process, the user has chosen those nodes.
 func listNewCopies(plan ops.SetPlan) (names []string) {
 	hasLine := func(lines []string, prefix string) bool {
 		return slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, prefix) })
@@ -116,7 +116,8 @@ func listNewCopies(plan ops.SetPlan) (names []string) {
 	}
 	for name, count := range copies {
 		group := process.ParseNamespec(name).Group
-		if count > 1 && !hasLine(plan.Replicas, name+": ") && !hasLine(plan.Rules, group+" ") {
+		isOnEveryNode := count > 1 && count == len(plan.Nodes)
+		if isOnEveryNode && !hasLine(plan.Replicas, name+": ") && !hasLine(plan.Rules, group+" ") {
 			names = append(names, name)
 		}
 	}
