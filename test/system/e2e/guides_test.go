@@ -115,7 +115,7 @@ func TestGuidesWithDemo(t *testing.T) {
 	laptop.sh("mkdir -p examples/quickstart/etc examples/quickstart/shop examples/quickstart/run")
 	for _, name := range []string{
 		"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf",
-		"etc/apis.conf", "device.conf", "etc/my_movies.conf", "etc/rules.xml",
+		"etc/apis.conf", "device.ini", "etc/my_movies.conf", "etc/rules.xml",
 	} {
 		text, err := os.ReadFile("../../../examples/quickstart/" + name)
 		if err != nil {

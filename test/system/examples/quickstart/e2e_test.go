@@ -54,7 +54,7 @@ func copyExample(t *testing.T) (root string, ports portMap) {
 	}
 	for _, name := range []string{
 		"node1.conf", "node2.conf", "node3.conf", "shop/supvisors.conf",
-		"etc/apis.conf", "device.conf", "etc/my_movies.conf", "etc/rules.xml",
+		"etc/apis.conf", "device.ini", "etc/my_movies.conf", "etc/rules.xml",
 	} {
 		data, err := os.ReadFile("../../../../examples/quickstart/" + name)
 		if err != nil {

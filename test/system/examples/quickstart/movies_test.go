@@ -89,11 +89,11 @@ func checkFleet(t *testing.T, variables string) {
 func checkDryRuns(t *testing.T, d *demo, variables string) {
 	// Without these options, the requests could act on the machine of this test.
 	dir := filepath.Join(d.root, "examples", "quickstart", "run")
-	text, err := os.ReadFile(filepath.Join(dir, "..", "device.conf"))
+	text, err := os.ReadFile(filepath.Join(dir, "..", "device.ini"))
 	commands := regexp.MustCompile(`(?m)^\w+_command\b.*`).FindAllString(string(text), -1)
 	isReal := func(line string) bool { return !strings.Contains(line, "_command=echo ") }
 	if err != nil || !strings.Contains(string(text), "\ndry_run=true\n") || slices.ContainsFunc(commands, isReal) {
-		t.Fatalf("device.conf must have dry_run, and no command but echo (error: %v)", err)
+		t.Fatalf("device.ini must have dry_run, and no command but echo (error: %v)", err)
 	}
 	findOrSkip(t, "curl")
 	for _, tt := range []struct{ method, path, body, want string }{
