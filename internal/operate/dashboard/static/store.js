@@ -32,6 +32,8 @@ const listeners = new Map();
 const dirty = new Set();
 let flushTimer = 0;
 let lastFlush = 0;
+// New counts wait here for the next flush. Otherwise a component that redraws by itself would show them before the others.
+let latestCounts = state.counts;
 
 // notify marks topics as changed. Their listeners are called at most ten times a second.
 export function notify(...topics) {
@@ -42,6 +44,7 @@ export function notify(...topics) {
 function flush() {
   flushTimer = 0;
   lastFlush = performance.now();
+  state.counts = latestCounts;
   const now = [...dirty];
   dirty.clear();
   for (const [redraw, topics] of listeners) if (now.some((t) => topics.includes(t))) redraw();
@@ -134,7 +137,7 @@ function applySnapshot(s) {
   state.cluster = s.cluster;
   state.nodes = s.nodes.sort(byNick);
   state.health = new Map(Object.entries(s.health || {})); // A node of an earlier release sends none.
-  state.counts = new Map(Object.entries(s.counts || {}));
+  latestCounts = new Map(Object.entries(s.counts || {}));
   setProblems(s.problems);
   state.apps = s.applications.map(reuseUnchanged);
   state.jobs = new Map(s.jobs.map((j) => [j.id, j]));
@@ -150,7 +153,7 @@ function applyChange(c) {
   if (c.cluster) state.cluster = c.cluster;
   if (c.problems) setProblems(c.problems);
   if (c.health) state.health = new Map(Object.entries(c.health));
-  if (c.counts) state.counts = new Map(Object.entries(c.counts));
+  if (c.counts) latestCounts = new Map(Object.entries(c.counts));
   if (c.nodes) {
     const fresh = new Map(c.nodes.map((n) => [n.id, n]));
     state.nodes = state.nodes.map((n) => fresh.get(n.id) || n);
