@@ -19,6 +19,8 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
         return True
     if problem.check in GAP_CHECKS and _has_gap(program, rest):
         return True
+    if problem.check == "fatal" and _has_given_up(program, rest):
+        return journal.allow(Exempt.FATAL_STAYS_DOWN)
     if problem.check == "stopped":
         return any(
             is_about(problem, unit) and not rest.copies(unit) and any(map(rest.wishes.has_outlived_daemon, stops))
@@ -40,6 +42,8 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
         )
     if problem.check == "rules":
         return any(life.host not in allowed_hosts(life.program, journal.features) for life in rest.alive)
+    if problem.check == "versions":
+        return 0 < len(journal.hosts_on_release) < len(HOSTS)
     if problem.check == "conflict":
         return any(len(rest.copies(unit)) > 1 for unit in rest.units())
     if problem.check == "deploy":
@@ -50,6 +54,12 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
 def is_about(problem: Problem, unit: Unit) -> bool:
     """Reports whether a problem is named after the process of a job or a replica."""
     return program_of(problem.name) == unit.program and problem.name.endswith(unit.instance)
+
+
+def _has_given_up(program: str, rest: Rest) -> bool:
+    """Reports whether the last process of a program has crashed. A later stop does not undo that failure."""
+    lives = [life for life in rest.all_lives if life.program == program]
+    return bool(lives) and max(lives, key=lambda life: life.began).has_failed
 
 
 def _has_gap(program: str, rest: Rest) -> bool:

@@ -98,6 +98,7 @@ class Journal:
     alerts: list[Alert] = field(default_factory=list)
     recoveries: list[tuple[float, str]] = field(default_factory=list)  # the times and keys of the closing messages
     used_exceptions: set[Exempt] = field(default_factory=set)
+    hosts_on_release: set[str] = field(default_factory=set)  # These hosts have not been upgraded yet.
 
     def allow(self, exception: Exempt) -> bool:
         """Notes that the oracle has needed an exception. It returns True, so that it can end a condition."""

@@ -54,6 +54,9 @@ class Player:
     def install(self) -> None:
         """Applies the first version."""
         features = self.journal.features
+        if self.journal.hosts_on_release and "depends" in features:
+            # The last release cannot add a dependency together with the programs that wait for it.
+            self.site.apply("n1", Version(), features - {"depends"})
         result = self.site.apply("n1", Version(), features)
         if result.status != 0:
             self.report([Finding(6, "the first apply fails", " ".join(result.text.split())[-300:])])

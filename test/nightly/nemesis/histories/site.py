@@ -40,6 +40,8 @@ class Site:
                 self.clients[name] = f"{os.environ['RELEASE']}/supervisorctl"
         has_scopes = knows_step_scope(self.hosts["n1"].binary)
         self.journal = Journal(features=script.features if has_scopes else script.features - {"scopes"})
+        if script.starts_on_release:
+            self.journal.hosts_on_release.update(HOSTS)
         self.ledger = Ledger(Path(FOLDER, "programs"))
         self._draft = Version()  # the operator's folder, without the mistakes
         self._numbers = itertools.count(1)
@@ -165,6 +167,7 @@ class Site:
     def _upgrade(self, host: str) -> Result:
         result = self.hosts[host].ctl(f"upgrade {DAEMON}", limit=COMMAND_LIMIT, quiet=True)
         self.hosts[host].binary, self.clients[host] = DAEMON, CLIENT
+        self.journal.hosts_on_release.discard(host)
         return result
 
     def ask_doctor(self, host: str) -> list[Problem] | None:
