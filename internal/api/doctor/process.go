@@ -176,9 +176,11 @@ func stateProblems(
 		})
 	}
 	last := LatestCopy(p)
+	// A node that was cut off brings back its failure to place the process, until it learns that the process runs.
+	hasFoundNode := p.LacksNode() && p.State == process.Running
 	if p.HasOutdatedFailure() {
 		last = nil
-	} else if p.Reason != "" && Failed(p.Shown, p.Expected) {
+	} else if p.Reason != "" && Failed(p.Shown, p.Expected) && !hasFoundNode {
 		problem := fmt.Sprintf("it is %s: %s", p.Shown, p.Reason)
 		if p.Detail != "" {
 			problem += "; " + p.Detail

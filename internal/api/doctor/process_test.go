@@ -46,3 +46,14 @@ func TestForcedFailureBeginsWhenForced(t *testing.T) {
 		t.Errorf("got %+v, want one problem since the cluster made the process FATAL", got)
 	}
 }
+
+func TestOnlyProcessThatIsDownLacksNode(t *testing.T) {
+	for state, want := range map[process.State]int{process.Stopped: 1, process.Running: 0} {
+		p := &cluster.ProcessView{State: state, Shown: process.Fatal, Reason: "No resource available"}
+		app := &cluster.ApplicationView{Processes: []*cluster.ProcessView{p}}
+		view := &cluster.View{Applications: []*cluster.ApplicationView{app}}
+		if got := stateProblems(view, app, p, time.Now()); len(got) != want {
+			t.Errorf("a process that is %s has the problems %+v, want %d", state, got, want)
+		}
+	}
+}
