@@ -65,6 +65,7 @@ class Exempt(Enum):
 
     # These exceptions let a command disturb other processes, or fail on a calm site.
     STRATEGY_RESTARTS_APPLICATION = (RULES, "stops the application, and starts it again in order")
+    REMOVAL_DELAYS_DEPENDENCY = (DEPLOYS, "Without a handover, no dependency starts early.")
     DRAIN_LEAVES_PINNED_PROGRAM = (
         "cluster/nodes.md",
         "If a program [cannot move](#programs-that-a-drain-leaves-in-place), the command says why and exits with 1.",

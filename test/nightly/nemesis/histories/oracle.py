@@ -122,6 +122,9 @@ def check_status(event: Event, journal: Journal, wishes: Wishes) -> Iterator[Fin
     is_pinned_to_target = "pins" in journal.features and event.action == "drain" and event.name == "n1"
     if is_pinned_to_target and journal.allow(Exempt.DRAIN_LEAVES_PINNED_PROGRAM):
         return
+    follows_wrong_folder = event.version is not None and any(life.program == "other" for life in event.alive_before)
+    if follows_wrong_folder and "depends" in journal.features and journal.allow(Exempt.REMOVAL_DELAYS_DEPENDENCY):
+        return
     # On a calm site everything runs, so a start is not sensible.
     is_sensible = event.action != "start" and event.line.words[1:2] != ("broken",)
     if event.action == "apply" and event.version is None:
