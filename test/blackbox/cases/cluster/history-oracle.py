@@ -42,10 +42,11 @@ def command(rest: Rest, text: str, status: int = 0, ends: str = "") -> Event:
     return event
 
 
-def judge_alert(absence: Absence, sender: str, has_stopped: bool) -> list[Finding]:
+def judge_alert(absence: Absence, sender: str, has_stopped: bool, is_old: bool = False) -> list[Finding]:
     rest = site()
     rest.journal.absences.append(absence)
-    rest.journal.alerts.append(Alert(140, sender, "program/shop:db", "fatal", "shop:db is FATAL", since=105))
+    alert = Alert(140, sender, "program/shop:db", "fatal", "shop:db is FATAL", since=105, is_from_old_node=is_old)
+    rest.journal.alerts.append(alert)
     if has_stopped:
         next(life for life in rest.all_lives if life.program == "db").ended = 100
     return list(oracle.check_alerts(rest.journal, rest.all_lives, now=145))
@@ -92,6 +93,11 @@ def check_commands() -> None:
         rest = site()
         event = command(rest, "n2 stop shop:db", status, ends)
         expect(sentence, f"a stop with status {status}", oracle.check_status(event, rest.journal, rest.wishes))
+    for missing, is_calm, sentence in (("api", False, None), ("api", True, 6), ("db", False, 6)):
+        rest = site(" ".join(word for word in HEALTHY.split() if not word.startswith(missing)))
+        event = command(rest, "n1 start_application CONFIG shop")
+        event.is_on_calm_site = is_calm
+        expect(sentence, f"a start without {missing}", oracle.check_status(event, rest.journal, rest.wishes))
     expect(10, "a timeout", oracle.check_hangs(command(site(), "n1 restart shop", oracle.EXIT_TIMED_OUT)))
 
 
@@ -99,6 +105,7 @@ def check_whole_histories() -> None:
     expect(None, "an alert after a power cut", judge_alert(Absence("n1", "power-cut", 100), "n2", has_stopped=True))
     expect(5, "an alert for a reboot", judge_alert(Absence("n1", "shutdown", 100), "n2", has_stopped=True))
     expect(5, "an alert of a cut-off host", judge_alert(Absence("n3", "cut", 100, 135), "n3", has_stopped=False))
+    expect(None, "the same of an old node", judge_alert(Absence("n3", "cut", 100, 135), "n3", False, is_old=True))
     lost = site()
     lost.journal.absences.append(Absence("n3", "power-cut", 100))
     expect(5, "a lost host without an alert", oracle.check_alerts(lost.journal, lost.all_lives, now=170))

@@ -1,5 +1,7 @@
 """Decides whether an alert was true and needed, for sentence 5 of the oracle."""
 
+import re
+
 from .exceptions import Exempt
 from .journal import Alert, Journal
 from .lives import Life
@@ -22,6 +24,13 @@ def _period(alert: Alert) -> tuple[float, float]:
 def _has_failed_apply(journal: Journal, start: float, end: float) -> bool:
     applies = [event for event in journal.events if event.action == "apply" and event.status != 0]
     return any(event.began <= end and start <= event.ended for event in applies)
+
+
+def _has_failed_start(journal: Journal, program: str, start: float, end: float) -> bool:
+    """Reports whether a user's start of a program has found no node, which makes the program FATAL."""
+    starts = [event for event in journal.events if event.action in ("start", "restart") and event.status != 0]
+    failure = re.compile(rf"{program}: ERROR .*No resource available")
+    return any(event.began <= end and start <= event.ended and failure.search(event.output) for event in starts)
 
 
 def find_falsehood(alert: Alert, program: str, journal: Journal, lives: list[Life]) -> str:
@@ -84,7 +93,8 @@ def is_planned(alert: Alert, program: str, journal: Journal, lives: list[Life]) 
         related |= set(MANAGED)
     has_failed = any(life.has_failed and life.program in related and life.began < end for life in lives)
     is_broken = any(life.edition == BROKEN and life.program in related for life in lives)
-    if has_failed or is_broken or _has_failed_apply(journal, start, end):
+    has_failed_command = _has_failed_apply(journal, start, end) or _has_failed_start(journal, program, start, end)
+    if has_failed or is_broken or has_failed_command:
         return False
     if journal.fewest_present(start, end) < 2 and journal.allow(Exempt.NO_MAJORITY):
         return False

@@ -71,11 +71,18 @@ class Exempt(Enum):
         "If a program [cannot move](#programs-that-a-drain-leaves-in-place), the command says why and exits with 1.",
     )
 
+    # This exception lets a command succeed without its whole effect.
+    ONLY_REQUIRED_PROGRAMS_COUNT = (
+        RULES,
+        "They exit with 0 if both of these conditions hold, and otherwise with 1: - Every required program is running",
+    )
+
     # These exceptions let doctor or an alert speak although all is well, or although the cause was planned.
     REPLICAS_SHARE_HOST = (CHECKS, "all replicas share one host")
     FLAPPING_LASTS = (CHECKS, "A program was restarted three times within 10 minutes, and has not recovered yet.")
     NODE_LOST_REPEATEDLY = ("reference/limits.md", "as a warning with an alert, at the third loss within 10 minutes")
     MISSED_RUN_LASTS = (CHECKS, "The problem lasts until a run succeeds.")
+    OLD_NODE_SENDS_OLD_ALERTS = ("cluster/upgrades.md", "an old node lacks the protections of later releases")
 
     def __init__(self, page: str, quotation: str) -> None:
         self.page = page

@@ -70,6 +70,7 @@ class Alert(NamedTuple):
     check: str
     summary: str
     since: float | None
+    is_from_old_node: bool = False  # The sender had not been upgraded yet.
 
 
 class Problem(NamedTuple):

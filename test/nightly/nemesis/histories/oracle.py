@@ -17,7 +17,7 @@ from .outcome import Finding
 from .rest import Rest
 from .script import HOSTS
 from .sets import BROKEN, DEPENDENTS, JOB_PERIOD, MANAGED, STEPS, allowed_hosts, failure_strategy
-from .wishes import JOB, PLAIN, RUN, Wishes, unit_of
+from .wishes import API, JOB, PLAIN, RUN, Unit, Wishes, unit_of
 
 EXIT_TIMED_OUT = 124
 
@@ -103,9 +103,13 @@ def check_alerts(journal: Journal, lives: list[Life], now: float) -> Iterator[Fi
         subject = program_of(alert.key.partition("@")[0].partition("/")[2]) if alert.key.startswith("program/") else ""
         if falsehood := find_falsehood(alert, subject, journal, lives):
             kind = f"a false alert about {subject or alert.check}"
-            yield Finding(5, kind, f"{alert.sender} sends {alert.summary!r}, but {falsehood}")
+            finding = Finding(5, kind, f"{alert.sender} sends {alert.summary!r}, but {falsehood}")
         elif is_planned(alert, subject, journal, lives):
-            yield Finding(5, f"planned work raises an alert about {subject or alert.check}", alert.summary)
+            finding = Finding(5, f"planned work raises an alert about {subject or alert.check}", alert.summary)
+        else:
+            continue
+        if not (alert.is_from_old_node and journal.allow(Exempt.OLD_NODE_SENDS_OLD_ALERTS)):
+            yield finding
 
 
 def check_status(event: Event, journal: Journal, wishes: Wishes) -> Iterator[Finding]:
@@ -144,7 +148,7 @@ def find_missing_effect(event: Event, after: list[Life], wishes: Wishes) -> str:
             copies = [life for life in after if unit_of(life) == unit]
             if event.action == "stop" and any(life in event.alive_before for life in copies):
                 return f"{unit} still runs"
-            if event.action != "stop" and not copies:
+            if event.action != "stop" and not copies and not _may_leave_down(event, unit, wishes.journal):
                 return f"{unit} does not run"
             if event.action == "restart" and all(life in event.alive_before for life in copies):
                 return f"{unit} has not been restarted"
@@ -164,6 +168,12 @@ def find_missing_effect(event: Event, after: list[Life], wishes: Wishes) -> str:
             if life.host == event.name and life.program not in PLAIN:
                 return f"{life} still runs"
     return ""
+
+
+def _may_leave_down(event: Event, unit: Unit, journal: Journal) -> bool:
+    """Reports whether a successful start may lack a unit, because it is optional and something was wrong before."""
+    is_optional = unit == API and event.line.verb in ("start_application", "restart_application")
+    return is_optional and not event.is_on_calm_site and journal.allow(Exempt.ONLY_REQUIRED_PROGRAMS_COUNT)
 
 
 def check_neighbours(rest: Rest, events: list[Event]) -> Iterator[Finding]:

@@ -69,6 +69,7 @@ class Site:
                 check=problem["check"],
                 summary=problem["summary"],
                 since=datetime.fromisoformat(re.sub(r"(\.\d+)?Z$", "+00:00", since)).timestamp() if since else None,
+                is_from_old_node=message["node"] in self.journal.hosts_on_release,
             )
             self.journal.alerts.append(alert)
 
