@@ -32,6 +32,8 @@ func TestRegressionsRollouts(t *testing.T) {
 		1007: "a user and a roll-out start a process at the same moment",
 		2300: "a node that the roll-out has left out returns, and the Master distributes a missing process",
 		4122: "a node that the roll-out has left out returns, and the roll-out starts a missing process",
+
+		20270105000494: "the Master distributes a process between the stop and the start of its restart in place",
 	} {
 		if _, err := (Rollouts{Seed: seed, Quiet: true}).Run(); err != nil {
 			t.Errorf("%s: %v", about, err)

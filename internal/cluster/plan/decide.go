@@ -224,10 +224,12 @@ func (s *appDecision) judgeTicket(e *entry, before *predecessors) Verdict {
 	}
 	// Releases up to 0.6 report the leftover of a killed daemon like any other process that is stopping.
 	mayHaveLeftover := e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic()
+	// A node that restarts a process reports it as STOPPED for a moment, in which the cluster must not start another copy.
+	isInRestart := e.Phase == PhaseRestarting && e.Shown == process.Stopped && e.ticket.Kind.IsAutomatic()
 	switch {
 	case e.isUp():
 		return Verdict{Act: Follow, Reason: Running}
-	case e.HasLeftover, mayHaveLeftover:
+	case e.HasLeftover, mayHaveLeftover, isInRestart:
 		return waitFor(StillStopping, nil)
 	case e.Phase == PhaseStopping:
 		return withdraw(StillStopping)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -28,6 +29,16 @@ func TestColdStartWaitsForLeftoverToStop(t *testing.T) {
 		db.Phase = PhaseStopped
 		w.want(t, db, starts)
 	}
+}
+
+func TestSequenceWaitsForRestartOnNode(t *testing.T) {
+	w := newWorld()
+	db, web := w.service("shop:db", 1), w.service("shop:web", 2)
+	db.Phase, db.Shown = PhaseRestarting, process.Stopped
+	w.issue(db, Sequence)
+	w.issue(web, Sequence)
+	w.want(t, db, outcome{act: Wait, reason: StillStopping})
+	w.want(t, web, outcome{act: Wait, reason: AwaitsEarlier, blocker: db})
 }
 
 func TestUserStopWithdrawsTicket(t *testing.T) {
