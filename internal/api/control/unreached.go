@@ -26,11 +26,14 @@ func (all Locations) DescribeUnreached(words []string) (sentences []string) {
 	return sentences
 }
 
-// warnOfUnreachedNodes warns of the lost nodes that a stop has missed. A stop of "all" or on chosen nodes is not meant
-// for other nodes.
+// warnOfUnreachedNodes warns of the lost nodes that a stop has missed. A stop on chosen nodes is not meant for other
+// nodes, and "all" means only the processes that ran on the server.
 func (o *operation) warnOfUnreachedNodes(words []string) {
-	if o.isOnOneNode() || slices.Contains(words, "all") {
+	if o.isOnOneNode() {
 		return
+	}
+	if slices.Contains(words, "all") {
+		words = o.locations.Names(func(l Location) bool { return slices.Contains(l.Running, l.Node) })
 	}
 	for _, sentence := range o.locations.DescribeUnreached(words) {
 		o.warnf("%s", sentence)

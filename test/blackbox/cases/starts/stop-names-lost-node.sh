@@ -14,14 +14,17 @@ silent=node3
 kill -STOP "${!silent}"
 soon happened 'start mailer n2' && soon sees 1 RUNNING mail:mailer || untried "the mailer does not fail over: $(events)"
 await_loss 1 3
+await_loss 2 3
 
-# warns NAMES ARGS... checks that a command warns of n3 and these processes, and only on standard error.
+# warns NAMES ARGS... checks that a command warns of n3 and these processes, and only on standard error. The command
+# goes to the node $server, by default n1.
 warns() {
-	"$SUPERVISORCTL" -s "http://127.0.0.1:$((port + 1))" "${@:2}" >"$d/stdout" 2>"$d/stderr"
+	"$SUPERVISORCTL" -s "http://127.0.0.1:$((port + ${server:-1}))" "${@:2}" >"$d/stdout" 2>"$d/stderr"
 	grep -q "^warning: the stop did not reach n3, .* run $1;" "$d/stderr" && ! grep -q warning "$d/stdout" ||
 		wrong "${*:2} does not warn of n3: $(cat "$d/stdout" "$d/stderr")"
 }
 ends_with 0 '^mail:web: stopped$' at 1 stop mail:web
+server=2 warns mail:mailer stop all
 warns mail:mailer stop mail:mailer
 warns mail:spool stop mail:spool
 warns mail:spool stop_process mail:spool
