@@ -145,7 +145,11 @@ func (d *appDriver) activate(r *routine, task rollout.Task) {
 }
 
 func (d *appDriver) replaceReplicas(r *routine, replicas []*child) {
-	isFailure := func(ch *child) bool { return ch.hasFailed() && ch.info.Replica.Version == d.inUse.Number }
+	// As in Trial.hasFailedReplicaOf, only the replicas that this trial has started count.
+	isFailure := func(ch *child) bool {
+		isWatched := slices.ContainsFunc(d.trial.watched, func(w watchedChild) bool { return w.child == ch })
+		return isWatched && ch.hasFailed() && ch.info.Replica.Version == d.inUse.Number
+	}
 	err := d.changeInBatches(r, batchChange{
 		replicas:      replicas,
 		replace:       func(batch []*child) { d.replaceBatch(r, batch) },
