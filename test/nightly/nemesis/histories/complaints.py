@@ -28,7 +28,8 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
         )
     if problem.check in ("flapping", "unstable"):
         has_failed = any(life.has_failed and life.program == program for life in rest.all_lives)
-        return has_failed and journal.allow(Exempt.FLAPPING_LASTS)
+        has_lost_leases = "losing its lease" in problem.text and len(journal.absences) >= 3
+        return (has_failed or has_lost_leases) and journal.allow(Exempt.FLAPPING_LASTS)
     if problem.check == "lost":
         losses = [each for each in journal.absences if each.host == problem.name and not each.is_planned]
         return len(losses) >= 3 and journal.allow(Exempt.NODE_LOST_REPEATEDLY)

@@ -82,7 +82,9 @@ class Exempt(Enum):
     FLAPPING_LASTS = (CHECKS, "A program was restarted three times within 10 minutes, and has not recovered yet.")
     NODE_LOST_REPEATEDLY = ("reference/limits.md", "as a warning with an alert, at the third loss within 10 minutes")
     MISSED_RUN_LASTS = (CHECKS, "The problem lasts until a run succeeds.")
-    OLD_NODE_SENDS_OLD_ALERTS = ("cluster/upgrades.md", "an old node lacks the protections of later releases")
+
+    # During an upgrade, this exception excuses the alerts of an old node, and the warnings that its commands lack.
+    OLD_NODE_LACKS_PROTECTIONS = ("cluster/upgrades.md", "an old node lacks the protections of later releases")
 
     def __init__(self, page: str, quotation: str) -> None:
         self.page = page

@@ -21,6 +21,7 @@ class Event:
     began: float
     alive_before: list[Life]
     is_on_calm_site: bool = False  # Everything ran on three hosts that were not drained, and nothing else happened.
+    is_on_old_node: bool = False  # The host that got the command had not been upgraded yet.
     version: Version | None = None  # the content of the folder that `apply` gets
     ended: float = math.inf
     alive_after: list[Life] = field(default_factory=list)

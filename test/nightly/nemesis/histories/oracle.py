@@ -108,7 +108,7 @@ def check_alerts(journal: Journal, lives: list[Life], now: float) -> Iterator[Fi
             finding = Finding(5, f"planned work raises an alert about {subject or alert.check}", alert.summary)
         else:
             continue
-        if not (alert.is_from_old_node and journal.allow(Exempt.OLD_NODE_SENDS_OLD_ALERTS)):
+        if not (alert.is_from_old_node and journal.allow(Exempt.OLD_NODE_LACKS_PROTECTIONS)):
             yield finding
 
 

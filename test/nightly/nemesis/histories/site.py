@@ -96,6 +96,7 @@ class Site:
     def begin(self, line: Line) -> Event:
         """Enters a line into the journal. The caller then passes the event to perform."""
         event = Event(line=line, began=time.time(), alive_before=self.ledger.alive())
+        event.is_on_old_node = line.host in self.journal.hosts_on_release
         if line.verb in ABSENCES:
             self.journal.absences.append(Absence(host=line.host, kind=line.verb, began=event.began))
         if line.verb == "apply":

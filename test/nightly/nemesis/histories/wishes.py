@@ -153,8 +153,11 @@ class Wishes:
             self.certain_stops_of_all.pop(unit, None)
             if is_certain and event.name != "all":
                 self.possible_stops_of_all.pop(unit, None)
-        elif is_certain and self.states[unit] == {RUN}:
+        elif is_certain and self.states[unit] == {RUN} and not self._lacks_warnings(event):
             self.certain_stops_of_all[unit] = event
+
+    def _lacks_warnings(self, event: Event) -> bool:
+        return event.is_on_old_node and self.journal.allow(Exempt.OLD_NODE_LACKS_PROTECTIONS)
 
     def _is_contested(self, unit: Unit, event: Event) -> bool:
         """Reports whether an earlier command for the unit was still running, and may therefore have acted last."""
@@ -189,6 +192,8 @@ class Wishes:
         for unit in self.all_units() - stopped_here:
             if unit.program not in PLAIN:
                 self.states[unit].add(RUN)  # The host may be the one that lists this stopped unit.
+            if unit.program in MANAGED:
+                self._record_reach_of_managed_command(unit, event)
         if event.action == "restart" and event.status != 0:
             self.states[JOB].add(STOP)
         return stopped_here & self.all_units()
@@ -206,7 +211,7 @@ class Wishes:
             )
             # The cluster knows which node it has lost with the process, so the command must name that node. It cannot
             # know of a copy that the other side has started since.
-            if not ran_at_loss or cut.host in event.output:
+            if not ran_at_loss or cut.host in event.output or self._lacks_warnings(event):
                 self._also_allow(unit, RUN, Exempt.STOP_MISSES_SILENT_NODE)
         is_start_pending = not self.journal.is_alone(event) or not any(
             life.program == "api" for life in event.alive_before
