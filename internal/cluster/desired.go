@@ -101,7 +101,6 @@ func (c *Core) recordProcessRequest(procs []*proc, intent Intent, cause Cause) {
 		if p.isManaged() && !p.isJob() {
 			r := c.newRecord(p.ns, intent)
 			r.WasDone = intent == IntentStop && c.isDone(p)
-			r.IsTentative = intent == IntentStop && c.isDownDuringGroupStop(p)
 			c.publishRecord(r)
 		}
 	}

@@ -87,13 +87,6 @@ func (c *Core) recordUserStop(p *proc, n *node) {
 	c.publishRecord(r)
 }
 
-// isDownDuringGroupStop reports whether a process should run, but was already down when a client stopped its group on
-// the local node. Such a process cannot report that stop, so the client requests it, and that stop is tentative too.
-func (c *Core) isDownDuringGroupStop(p *proc) bool {
-	_, isGroupStop := c.groupStops[p.app.name]
-	return isGroupStop && len(p.running) == 0 && c.isDesired(p)
-}
-
 // resolveTentativeStops replaces the local node's tentative stops in a group with the given intent. The new records
 // directly follow the stops, so that any later request of a user wins.
 func (c *Core) resolveTentativeStops(group string, intent Intent) {

@@ -80,10 +80,8 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	}
 	o.reportBlockedStarts(ctx)
 	if verb == ops.Stop && err == nil {
-		err = o.withdrawAfterGroupStops(ctx, names)
-	}
-	if verb == ops.Stop && err == nil {
 		o.warnOfUnreachedNodes(names)
+		o.warnOfUnrecordedStops(names)
 		if o.runner.ListsLastingStops && slices.Contains(names, "all") {
 			o.adviseOnLastingStops(ctx)
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
@@ -17,45 +18,8 @@ import (
 func (o *operation) withdrawStarts(ctx context.Context, words []string) error {
 	var names []string
 	for _, word := range words {
-		if !o.mayBeginUpdate(word) {
-			names = append(names, o.selectWithdrawals(word)...)
-		}
+		names = append(names, o.selectWithdrawals(word)...)
 	}
-	return o.withdraw(ctx, names)
-}
-
-// withdrawAfterGroupStops is like withdrawStarts for the groups whose stop may begin an update. It must follow the other
-// stops, because the cluster then knows of the group's stop, and undoes these stops too if the group is removed next.
-func (o *operation) withdrawAfterGroupStops(ctx context.Context, words []string) error {
-	var names []string
-	for _, word := range words {
-		if o.mayBeginUpdate(word) {
-			names = append(names, o.selectWithdrawals(word)...)
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	now, err := Locate(ctx, o.runner.Call)
-	if err != nil {
-		return err
-	}
-	// A user may have started a process during the other stops, and the later command wins.
-	hasBeenStarted := func(name string) bool { return len(now[name].Running) > 0 || now[name].IsPending }
-	return o.withdraw(ctx, slices.DeleteFunc(names, hasBeenStarted))
-}
-
-// mayBeginUpdate reports whether a user may stop a group only to remove it and add it again, as Supervisor's client
-// does. A program that had failed must start after such an update. The stop is no update if the cluster was about to
-// start a part of the group.
-func (o *operation) mayBeginUpdate(word string) bool {
-	willStart := func(name string) bool { return o.locations[name].IsPending || o.locations[name].IsInterrupted }
-	isGroup := IsSelection(word) && !o.isInNamedApplication(word)
-	return isGroup && !slices.ContainsFunc(o.locations.selectedBy(word), willStart)
-}
-
-// withdraw sends a stop to the cluster for each named process. With --nodes, it skips those that the node lacks.
-func (o *operation) withdraw(ctx context.Context, names []string) error {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if len(names) > 0 && o.isOnOneNode() {
 		local, err := localNames(ctx, o.runner.Call, o.node)
@@ -84,6 +48,7 @@ func (o *operation) selectWithdrawals(word string) []string {
 	if word == "all" {
 		return nil
 	}
+	mayBeUpdate := o.mayBeginUpdate(word)
 	// The stop of a whole application reaches the cluster anyway.
 	isRecordedLater := IsSelection(word) && o.followsSequence(stopAction, word)
 	needsWithdrawal := func(name string) bool {
@@ -91,7 +56,7 @@ func (o *operation) selectWithdrawals(word string) []string {
 		switch {
 		case l.awaitsStart():
 			return true
-		case isRecordedLater, o.routeOf(stopAction, name).rejection != "":
+		case mayBeUpdate, isRecordedLater, o.routeOf(stopAction, name).rejection != "":
 			return false
 		case len(l.Running) == 0:
 			return l.IsDesired
@@ -101,6 +66,37 @@ func (o *operation) selectWithdrawals(word string) []string {
 		return l.IsInterrupted && len(l.Running) == 1 && isInReach
 	}
 	return slices.DeleteFunc(o.locations.selectedBy(word), func(name string) bool { return !needsWithdrawal(name) })
+}
+
+// mayBeginUpdate reports whether a word names a group that a user may be stopping only in order to update it, as
+// Supervisor's client does. A program that had failed must start after that update. It is a real stop if the cluster
+// was about to start a part of the group.
+func (o *operation) mayBeginUpdate(word string) bool {
+	willStart := func(name string) bool { return o.locations[name].IsPending || o.locations[name].IsInterrupted }
+	isGroup := word != "all" && IsSelection(word) && !o.isInNamedApplication(word)
+	return isGroup && !slices.ContainsFunc(o.locations.selectedBy(word), willStart)
+}
+
+// warnOfUnrecordedStops names the processes that the cluster may start again, because they were already down when a
+// stop of their group came that may begin an update.
+func (o *operation) warnOfUnrecordedStops(words []string) {
+	if o.isOnOneNode() {
+		return
+	}
+	var names []string
+	for _, word := range words {
+		if o.mayBeginUpdate(word) {
+			names = append(names, o.locations.selectedBy(word)...)
+		}
+	}
+	names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool {
+		l := o.locations[name]
+		return len(l.Running) > 0 || !l.IsDesired || o.hasWithdrawn(name)
+	})
+	if len(names) > 0 {
+		o.warnf("the cluster may still start processes of the group that were already down, for example after an "+
+			"update or a reboot; to keep them down, run: supervisorctl stop %s", strings.Join(names, " "))
+	}
 }
 
 // withdrawInGroup withdraws the starts of processes of one application, and adds the results to o.withdrawals.

@@ -5,26 +5,6 @@ import (
 	"testing"
 )
 
-func TestMayBeginUpdate(t *testing.T) {
-	for _, tt := range []struct {
-		name  string
-		word  string
-		where Location
-		want  bool
-	}{
-		{name: "a group with a failure", word: "shop:*", where: Location{IsDesired: true}, want: true},
-		{name: "a group with a pending start", word: "shop:*", where: Location{IsPending: true}},
-		{name: "a group with a lost host", word: "shop:*", where: Location{IsDesired: true, IsInterrupted: true}},
-		{name: "a process", word: "shop:db", where: Location{IsDesired: true}},
-	} {
-		tt.where.Group, tt.where.Name = "shop", "db"
-		o := &operation{locations: Locations{"shop:db": tt.where}}
-		if got := o.mayBeginUpdate(tt.word); got != tt.want {
-			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
-		}
-	}
-}
-
 func TestSelectWithdrawals(t *testing.T) {
 	n2 := []string{"n2"}
 	failed := Location{IsDesired: true}
@@ -43,7 +23,7 @@ func TestSelectWithdrawals(t *testing.T) {
 		{name: "stop all", word: "all", where: lost},
 		{name: "another name", word: "shop:web", where: lost},
 		{name: "a failure", word: "shop:db", where: failed, want: true},
-		{name: "a failure, by group", word: "shop:*", where: failed, want: true},
+		{name: "a failure before an update of the group", word: "shop:*", where: failed},
 		{name: "a process that should not run", word: "shop:db"},
 		{name: "a running process", word: "shop:db", where: Location{IsDesired: true, Running: n2}},
 		{name: "a restart", word: "shop:db", where: restarting, want: true},

@@ -39,6 +39,7 @@ class Exempt(Enum):
         RULES,
         "If you cancel the start of a `required` process, the rest of its start sequence is cancelled too.",
     )
+    FAILED_PROGRAM_GETS_ANOTHER_TRY = (RULES, "therefore gets one more try, but a failed step does not")
     ALL_REACHES_JOB = ("programs/jobs.md", "`stop` and `start` apply to the schedule on all nodes")
     START_STARTS_DEPENDENCIES = (ORDER, "the daemon also starts its dependencies")
     ADDED_PROGRAM_MAY_REMEMBER = (REPLICAS, "It stays stopped even if you remove its program and add it again.")

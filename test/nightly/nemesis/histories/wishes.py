@@ -213,6 +213,9 @@ class Wishes:
             # know of a copy that the other side has started since.
             if not ran_at_loss or cut.host in event.output or self._lacks_warnings(event):
                 self._also_allow(unit, RUN, Exempt.STOP_MISSES_SILENT_NODE)
+        # The stop of a group skips a program that has failed, and must then advise a stop by name.
+        if re.search(rf"^warning: .* supervisorctl stop .*shop:{unit.program}", event.output, re.MULTILINE):
+            self._also_allow(unit, RUN, Exempt.FAILED_PROGRAM_GETS_ANOTHER_TRY)
         is_start_pending = not self.journal.is_alone(event) or not any(
             life.program == "api" for life in event.alive_before
         )
