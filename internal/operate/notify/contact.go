@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -125,7 +126,12 @@ func (p *Part) reachesAny(ctx context.Context, peers []*cluster.InstanceView) bo
 	var checks sync.WaitGroup
 	for _, peer := range slices.DeleteFunc(peers, func(i *cluster.InstanceView) bool { return i.IsSuspected }) {
 		checks.Go(func() {
-			if p.peers.CheckPeer(ctx, peer.Identifier) == nil {
+			err := p.peers.CheckPeer(ctx, peer.Identifier)
+			if errors.Is(err, syscall.EHOSTUNREACH) {
+				// The connection may have joined an ARP lookup whose requests were sent before the link returned.
+				err = p.peers.CheckPeer(ctx, peer.Identifier)
+			}
+			if err == nil {
 				responds.Store(true)
 				cancel()
 			}

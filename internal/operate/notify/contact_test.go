@@ -2,6 +2,7 @@ package notify
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -52,6 +53,14 @@ func TestHealedLinkCarriesNoIllusion(t *testing.T) {
 			s.expect(time.Hour)
 		})
 	}
+}
+
+func TestStaleARPLookupConfirmsNoIsolation(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.change(conditions{master: "n1", cutOff: "n3", isHealing: true, staleLookups: &sync.Map{}})
+		s.nodes["n3"].setProblems(withoutNode("db"))
+		s.expect(meetingTime - time.Second)
+	})
 }
 
 func TestUpgradeAfterCutSendsNoIllusion(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -104,6 +105,8 @@ type conditions struct {
 	isRemoved bool
 	// isHealing is true if the link of the node cutOff has returned, but the nodes have not admitted each other yet.
 	isHealing bool
+	// staleLookups, unless nil, makes the first check of each peer fail, like an ARP lookup that began during the cut.
+	staleLookups *sync.Map
 	// isDark is true if no node reaches another or the receiver.
 	isDark bool
 	// startedAt is when the daemons have started, and admittedAt the time of the last change.
@@ -290,6 +293,11 @@ func (n *stagedNode) Request(ctx context.Context, method, nick, path string, bod
 }
 
 func (n *stagedNode) CheckPeer(_ context.Context, nick string) error {
+	if lookups := n.stage.current().staleLookups; lookups != nil {
+		if _, hasFailed := lookups.LoadOrStore(nick, true); !hasFailed {
+			return syscall.EHOSTUNREACH
+		}
+	}
 	if !n.reaches(nick) && !n.stage.current().isHealing {
 		return errors.New("no route to host")
 	}
