@@ -4,7 +4,7 @@ from .exceptions import Exempt
 from .journal import Problem, program_of
 from .rest import Rest
 from .script import HOSTS
-from .sets import MANAGED, STEPS, allowed_hosts
+from .sets import MANAGED, STEPS, allowed_hosts, failure_strategy
 from .wishes import DB, JOB, Unit
 
 # These checks say that a process is down or waits.
@@ -28,8 +28,10 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
         )
     if problem.check in ("flapping", "unstable"):
         has_failed = any(life.has_failed and life.program == program for life in rest.all_lives)
-        has_lost_leases = "losing its lease" in problem.text and len(journal.absences) >= 3
-        return (has_failed or has_lost_leases) and journal.allow(Exempt.FLAPPING_LASTS)
+        # The absence of a host can end a lease, and can make the strategy restart the application.
+        follows_strategy = program in (*MANAGED, *STEPS) and failure_strategy(journal.features) == "RESTART_APPLICATION"
+        follows_absences = len(journal.absences) >= 3 and (follows_strategy or "losing its lease" in problem.text)
+        return (has_failed or follows_absences) and journal.allow(Exempt.FLAPPING_LASTS)
     if problem.check == "lost":
         losses = [each for each in journal.absences if each.host == problem.name and not each.is_planned]
         return len(losses) >= 3 and journal.allow(Exempt.NODE_LOST_REPEATEDLY)

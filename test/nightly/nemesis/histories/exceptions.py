@@ -40,6 +40,7 @@ class Exempt(Enum):
         "If you cancel the start of a `required` process, the rest of its start sequence is cancelled too.",
     )
     FAILED_PROGRAM_GETS_ANOTHER_TRY = (RULES, "therefore gets one more try, but a failed step does not")
+    STOP_ALL_CANCELS_NO_START = (RULES, "`stop all` stops only what runs on the connected node, and cancels no start.")
     ALL_REACHES_JOB = ("programs/jobs.md", "`stop` and `start` apply to the schedule on all nodes")
     START_STARTS_DEPENDENCIES = (ORDER, "the daemon also starts its dependencies")
     ADDED_PROGRAM_MAY_REMEMBER = (REPLICAS, "It stays stopped even if you remove its program and add it again.")

@@ -17,7 +17,7 @@ from .outcome import Finding
 from .rest import Rest
 from .script import HOSTS
 from .sets import BROKEN, DEPENDENTS, JOB_PERIOD, MANAGED, STEPS, allowed_hosts, failure_strategy
-from .wishes import API, JOB, PLAIN, RUN, Unit, Wishes, unit_of
+from .wishes import API, DB, JOB, PLAIN, RUN, STOP, Unit, Wishes, unit_of
 
 EXIT_TIMED_OUT = 124
 
@@ -128,6 +128,9 @@ def check_status(event: Event, journal: Journal, wishes: Wishes) -> Iterator[Fin
         return
     follows_wrong_folder = event.version is not None and any(life.program == "other" for life in event.alive_before)
     if follows_wrong_folder and "depends" in journal.features and journal.allow(Exempt.REMOVAL_DELAYS_DEPENDENCY):
+        return
+    restores_stopped_dependency = "depends" in journal.features and STOP in wishes.states[DB]
+    if event.action == "apply" and restores_stopped_dependency and journal.allow(Exempt.ADDED_PROGRAM_MAY_REMEMBER):
         return
     # On a calm site everything runs, so a start is not sensible.
     is_sensible = event.action != "start" and event.line.words[1:2] != ("broken",)

@@ -9,11 +9,13 @@ from .exceptions import Exempt
 from .journal import PROCESS_VERBS, Event, Journal, program_of
 from .lives import Life
 from .script import HOSTS
-from .sets import DEPENDENTS, MANAGED, STEPS, WORKERS, Version
+from .sets import DEPENDENTS, MANAGED, STEPS, WORKERS, Version, failure_strategy
 
 RUN, STOP = "run", "stop"
 PLAIN = ("agent", "proxy", "other")
 REPLICATED = ("worker", "billing", "backup")
+# Within so many seconds, the cluster notices that a host has left, and restarts the application.
+FAILOVER_TIME = 20
 
 
 class Unit(NamedTuple):
@@ -85,7 +87,12 @@ class Wishes:
             # A process that waits for a lease or a dependency has no life yet, so the command has to name it.
             stopped = re.findall(r"(\w+): (?:stopped$|ERROR)", event.output, re.MULTILINE)
             waiting = {unit for unit in units - {JOB} if str(unit) in stopped}
-            return {unit for unit in units if unit in running or unit in waiting or unit.instance == host}
+            named = {unit for unit in units if unit in running or unit in waiting or unit.instance == host}
+            skipped = {unit for unit in named - waiting if unit.program in MANAGED}
+            if skipped and self._meets_restart_by_strategy(event):
+                self.journal.allow(Exempt.STOP_ALL_CANCELS_NO_START)
+                return named - skipped
+            return named
         if "ALREADY_STARTED" in event.output and event.line.verb == "start_application":
             self.journal.allow(Exempt.RUNNING_APPLICATION_IS_NOT_STARTED)
             return set()
@@ -96,6 +103,12 @@ class Wishes:
         if event.name.startswith("worker:worker_"):
             return units & {Unit("worker", event.name.partition(":")[2])}
         return {unit for unit in units if unit.program == program}
+
+    def _meets_restart_by_strategy(self, event: Event) -> bool:
+        """Reports whether a stop came so soon after a host had left that the application may have been restarting."""
+        has_host_just_left = any(0 <= event.began - each.began < FAILOVER_TIME for each in self.journal.absences)
+        restarts_together = failure_strategy(self.journal.features) == "RESTART_APPLICATION"
+        return event.action == "stop" and restarts_together and has_host_just_left
 
     def record(self, event: Event) -> None:
         """Notes the effect of an event that has ended. The events must come in the order of their beginning."""
