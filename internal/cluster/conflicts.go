@@ -111,9 +111,23 @@ func (c *Core) surplusCopies(p *proc) []*node {
 
 // stopSurplusCopies stops the redundant copies that the cluster started. The user has to resolve all others.
 func (c *Core) stopSurplusCopies(p *proc) {
-	if on := c.surplusCopies(p); len(on) > 0 {
+	on := slices.DeleteFunc(c.surplusCopies(p), func(n *node) bool { return c.mayBeLastCopy(p, n) })
+	if len(on) > 0 {
 		c.stopProcess(p, on, true, Cause{Kind: ByConflict})
 	}
+}
+
+// mayBeLastCopy reports whether the other copies of a process may have ended with their nodes before the copy on n
+// began. That happens if a node replaces a lost copy for a user's request before the Master has noticed the loss. The
+// Master therefore counts on a peer's copy only if that peer has just joined, or has sent a tick since the start on n.
+func (c *Core) mayBeLastCopy(p *proc, n *node) bool {
+	age := n.monotonicAt(c.now) - p.infos[n].StartMono
+	isKnownToBeUp := func(other *node) bool {
+		hasTickedSince := seconds(c.now.Sub(other.tickAt)) < age
+		hasJustJoined := seconds(c.now.Sub(other.admittedAt)) < age+seconds(doubleStartWindow)
+		return other != n && (other == c.self || hasTickedSince || hasJustJoined)
+	}
+	return !slices.ContainsFunc(p.upNodes(), isKnownToBeUp)
 }
 
 // conciliateAgain repeats the conciliation if there is a new conflict, or if an old conflict has outlasted

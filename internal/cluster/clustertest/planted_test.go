@@ -142,9 +142,16 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "copies that the cluster has made are left to the user",
 			File:      "internal/cluster/conflicts.go",
-			Fix:       "if on := c.surplusCopies(p); len(on) > 0 {",
-			Without:   "if on := c.surplusCopies(p); false {",
+			Fix:       "if len(on) > 0 {",
+			Without:   "if false {",
 			Violation: "is in CONCILIATION",
+		},
+		{
+			Fault:   "the Master stops a copy in favor of one whose node has just died",
+			File:    "internal/cluster/conflicts.go",
+			Fix:     "return c.mayBeLastCopy(p, n)",
+			Without: "return false",
+			Test:    "TestUnstableNode", Violation: "has succeeded, and shop:db runs on",
 		},
 		{
 			Fault: "a step that has prepared one host counts for all hosts and all boots",

@@ -30,7 +30,8 @@ var shopSequence = []string{"shop:db", "shop:api", "shop:web"}
 // TestUnstableNode stops, starts and restarts an application while one node restarts every 10 s and another is lost.
 func TestUnstableNode(t *testing.T) {
 	t.Parallel()
-	for n := range uint64(*seeds/3 + 1) {
+	const variants = 16 // Even a short run plays each variant once.
+	for n := range uint64(max(*seeds/3+1, variants)) {
 		size := 6
 		if (*first+n)%51 == 13 {
 			size = 30
