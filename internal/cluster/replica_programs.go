@@ -85,6 +85,8 @@ type program struct {
 	// isWithdrawn is true if the roll-out that added the program has been rolled back. It is reset when a node
 	// publishes a definition of the program again.
 	isWithdrawn bool
+	// offerRemovedAt is when a node last withdrew its offer. It is zero if a node has published a definition since.
+	offerRemovedAt time.Time
 	// replacedCount is the last value of the replicas option that a node was seen to replace, or nil.
 	replacedCount *int
 	// procs lists the processes of the program's replicas, sorted by name.
@@ -256,6 +258,7 @@ func (s *replicaScheduler) storeOffer(n *node, offer process.ReplicatedProgram) 
 	}
 	p.offers[n] = &offer
 	p.isWithdrawn = s.plans[p.name].IsWithdrawn
+	p.offerRemovedAt = time.Time{}
 	s.touch(p)
 }
 
@@ -266,8 +269,20 @@ func (s *replicaScheduler) withdrawOffer(n *node, name process.Namespec) {
 		return
 	}
 	delete(p.offers, n)
+	p.offerRemovedAt = s.core.currentTime()
 	s.forgetIfOnlyLostNodesOffer(p)
 	s.touch(p)
+}
+
+// mayHaveMissedRemoval reports whether a node has withdrawn its offer, and none of the nodes that still offer the program
+// has sent a tick since. Those nodes may have been dead already, although they did not count as lost yet.
+func (p *program) mayHaveMissedRemoval() bool {
+	for n := range p.offers {
+		if !n.tickAt.Before(p.offerRemovedAt) {
+			return false
+		}
+	}
+	return true
 }
 
 // forgetIfOnlyLostNodesOffer drops all definitions of a program if only lost nodes still have one.
@@ -457,7 +472,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	p.lockWaits.forgetReleased(p.name.Group)
 	s.countUnstarted(p, nil)
 	s.trackLocalChildren(p, false)
-	if p.isWithdrawn { // A lost node cannot withdraw its offer.
+	if p.isWithdrawn || p.mayHaveMissedRemoval() { // A lost node cannot withdraw its offer.
 		s.forgetIfOnlyLostNodesOffer(p)
 	}
 	p.layout = s.buildLayout(p)

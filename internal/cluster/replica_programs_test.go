@@ -81,3 +81,23 @@ func TestSuccessorWaitsForLeaseOfLostNode(t *testing.T) {
 		t.Error("the successor waits after the end of the lease")
 	}
 }
+
+func TestProgramRemovedBeforeLossIsNoticed(t *testing.T) {
+	for _, outlivesRemoval := range []bool{false, true} {
+		l := operation(t, "", nil)
+		offer := process.ReplicatedProgram{Group: "billing", Program: "billing"}
+		offer.Count = 1
+		for _, nick := range []string{"n2", "n3"} {
+			l.delta(nick, Delta{Replicas: &ReplicaReport{Programs: []process.ReplicatedProgram{offer}}})
+		}
+		l.wait(time.Second)
+		l.delta("n3", Delta{Replicas: &ReplicaReport{Withdrawn: []process.Namespec{offer.Name()}}})
+		if outlivesRemoval {
+			l.tickAfter(time.Second, "n2")
+		}
+		l.loseN2()
+		if isKnown := l.c.View().Program(offer.Name()) != nil; isKnown != outlivesRemoval {
+			t.Errorf("n2 has outlived the removal: %t, but the program is known: %t", outlivesRemoval, isKnown)
+		}
+	}
+}
