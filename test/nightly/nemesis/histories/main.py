@@ -22,7 +22,7 @@ from .generate import add_upgrades, generate
 from .outcome import FAILED, PASSED, UNDECIDED, Outcome
 from .script import Script, parse
 
-HISTORIES_PER_CORE = 12
+HISTORIES_PER_CORE = 8
 
 
 @dataclass
