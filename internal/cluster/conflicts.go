@@ -111,23 +111,26 @@ func (c *Core) surplusCopies(p *proc) []*node {
 
 // stopSurplusCopies stops the redundant copies that the cluster started. The user has to resolve all others.
 func (c *Core) stopSurplusCopies(p *proc) {
-	on := slices.DeleteFunc(c.surplusCopies(p), func(n *node) bool { return c.mayBeLastCopy(p, n) })
+	on := c.surplusCopies(p)
+	kept := slices.DeleteFunc(p.upNodes(), func(n *node) bool { return slices.Contains(on, n) })
+	on = slices.DeleteFunc(on, func(n *node) bool { return c.mayBeLastCopy(p, n, kept) })
 	if len(on) > 0 {
 		c.stopProcess(p, on, true, Cause{Kind: ByConflict})
 	}
 }
 
-// mayBeLastCopy reports whether the other copies of a process may have ended with their nodes before the copy on n
-// began. That happens if a node replaces a lost copy for a user's request before the Master has noticed the loss. The
-// Master therefore counts on a peer's copy only if that peer has just joined, or has sent a tick since the start on n.
-func (c *Core) mayBeLastCopy(p *proc, n *node) bool {
+// mayBeLastCopy reports whether the copy on n may be the only live one, because the nodes in kept may have died
+// unnoticed. A node that carries out a user's start replaces a lost copy at once, perhaps before the Master knows of the
+// loss. A peer therefore counts as alive only if it has sent a tick since the start on n, or was admitted at about that
+// time or later.
+func (c *Core) mayBeLastCopy(p *proc, n *node, kept []*node) bool {
 	age := n.monotonicAt(c.now) - p.infos[n].StartMono
-	isKnownToBeUp := func(other *node) bool {
+	isKnownToBeAlive := func(other *node) bool {
 		hasTickedSince := seconds(c.now.Sub(other.tickAt)) < age
-		hasJustJoined := seconds(c.now.Sub(other.admittedAt)) < age+seconds(doubleStartWindow)
-		return other != n && (other == c.self || hasTickedSince || hasJustJoined)
+		wasAdmittedSince := seconds(c.now.Sub(other.admittedAt)) < age+seconds(doubleStartWindow)
+		return other == c.self || hasTickedSince || wasAdmittedSince
 	}
-	return !slices.ContainsFunc(p.upNodes(), isKnownToBeUp)
+	return !slices.ContainsFunc(kept, isKnownToBeAlive)
 }
 
 // conciliateAgain repeats the conciliation if there is a new conflict, or if an old conflict has outlasted

@@ -274,9 +274,9 @@ func (s *replicaScheduler) withdrawOffer(n *node, name process.Namespec) {
 	s.touch(p)
 }
 
-// mayHaveMissedRemoval reports whether a node has withdrawn its offer, and none of the nodes that still offer the program
-// has sent a tick since. Those nodes may have been dead already, although they did not count as lost yet.
-func (p *program) mayHaveMissedRemoval() bool {
+// mayBeOfferedOnlyByDeadNodes reports whether a node has withdrawn its offer, and no node that still offers the
+// program has sent a tick since. Those nodes may have been dead already, although they did not count as lost yet.
+func (p *program) mayBeOfferedOnlyByDeadNodes() bool {
 	for n := range p.offers {
 		if !n.tickAt.Before(p.offerRemovedAt) {
 			return false
@@ -472,7 +472,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	p.lockWaits.forgetReleased(p.name.Group)
 	s.countUnstarted(p, nil)
 	s.trackLocalChildren(p, false)
-	if p.isWithdrawn || p.mayHaveMissedRemoval() { // A lost node cannot withdraw its offer.
+	if p.isWithdrawn || p.mayBeOfferedOnlyByDeadNodes() { // A lost node cannot withdraw its offer.
 		s.forgetIfOnlyLostNodesOffer(p)
 	}
 	p.layout = s.buildLayout(p)

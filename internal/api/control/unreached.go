@@ -27,7 +27,7 @@ func (all Locations) DescribeUnreached(words []string) (sentences []string) {
 }
 
 // warnOfUnreachedNodes warns of the lost nodes that a stop has missed. A stop on chosen nodes is not meant for other
-// nodes, and "all" means only the processes that ran on the server.
+// nodes. For "all", only the processes that were running on the server count. A lost node may have older copies of them.
 func (o *operation) warnOfUnreachedNodes(words []string) {
 	if o.isOnOneNode() {
 		return

@@ -69,16 +69,16 @@ func (o *operation) selectWithdrawals(word string) []string {
 }
 
 // mayBeginUpdate reports whether a word names a group that a user may be stopping only in order to update it, as
-// Supervisor's client does. A program that had failed must start after that update. It is a real stop if the cluster
-// was about to start a part of the group.
+// Supervisor's client does. A program that had failed must start after that update. The result is false if the
+// cluster was about to start a process of the group, because that stop must be recorded.
 func (o *operation) mayBeginUpdate(word string) bool {
 	willStart := func(name string) bool { return o.locations[name].IsPending || o.locations[name].IsInterrupted }
 	isGroup := word != "all" && IsSelection(word) && !o.isInNamedApplication(word)
 	return isGroup && !slices.ContainsFunc(o.locations.selectedBy(word), willStart)
 }
 
-// warnOfUnrecordedStops names the processes that the cluster may start again, because they were already down when a
-// stop of their group came that may begin an update.
+// warnOfUnrecordedStops warns of the processes that should run, but were already down. The stop of "group:*" records no
+// stop for them, because it may be the first half of an update.
 func (o *operation) warnOfUnrecordedStops(words []string) {
 	if o.isOnOneNode() {
 		return
@@ -94,7 +94,7 @@ func (o *operation) warnOfUnrecordedStops(words []string) {
 		return len(l.Running) > 0 || !l.IsDesired || o.hasWithdrawn(name)
 	})
 	if len(names) > 0 {
-		o.warnf("the cluster may still start processes of the group that were already down, for example after an "+
+		o.warnf("the stop has skipped processes that were already down, so the cluster may start them again after an "+
 			"update or a reboot; to keep them down, run: supervisorctl stop %s", strings.Join(names, " "))
 	}
 }

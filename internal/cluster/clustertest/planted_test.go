@@ -149,7 +149,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:   "the Master stops a copy in favor of one whose node has just died",
 			File:    "internal/cluster/conflicts.go",
-			Fix:     "return c.mayBeLastCopy(p, n)",
+			Fix:     "return c.mayBeLastCopy(p, n, kept)",
 			Without: "return false",
 			Test:    "TestUnstableNode", Violation: "has succeeded, and shop:db runs on",
 		},

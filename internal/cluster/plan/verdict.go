@@ -63,7 +63,7 @@ const (
 
 	// These reasons keep a process down. Their act is Withdraw, or Keep if the process has no ticket. It is Wait for
 	// a deferred process with Halted or NoMajority, and for StillStopping if the last run may be the leftover of a
-	// killed daemon, or if its node is restarting the process.
+	// killed daemon, or if the ticket is automatic and a node is restarting the process.
 
 	Untriggered       // No event has issued a ticket.
 	Failed            // The process has failed, and no strategy starts it again.

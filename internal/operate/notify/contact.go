@@ -128,7 +128,7 @@ func (p *Part) reachesAny(ctx context.Context, peers []*cluster.InstanceView) bo
 		checks.Go(func() {
 			err := p.peers.CheckPeer(ctx, peer.Identifier)
 			if errors.Is(err, syscall.EHOSTUNREACH) {
-				// The connection may have joined an ARP lookup whose requests were sent before the link returned.
+				// The kernel may have reused an ARP lookup that began while the link was down. A retry starts a new one.
 				err = p.peers.CheckPeer(ctx, peer.Identifier)
 			}
 			if err == nil {

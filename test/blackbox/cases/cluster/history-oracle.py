@@ -105,7 +105,7 @@ def check_whole_histories() -> None:
     expect(None, "an alert after a power cut", judge_alert(Absence("n1", "power-cut", 100), "n2", has_stopped=True))
     expect(5, "an alert for a reboot", judge_alert(Absence("n1", "shutdown", 100), "n2", has_stopped=True))
     expect(5, "an alert of a cut-off host", judge_alert(Absence("n3", "cut", 100, 135), "n3", has_stopped=False))
-    expect(None, "the same of an old node", judge_alert(Absence("n3", "cut", 100, 135), "n3", False, is_old=True))
+    expect(None, "an old node's alert", judge_alert(Absence("n3", "cut", 100, 135), "n3", False, is_old=True))
     lost = site()
     lost.journal.absences.append(Absence("n3", "power-cut", 100))
     expect(5, "a lost host without an alert", oracle.check_alerts(lost.journal, lost.all_lives, now=170))

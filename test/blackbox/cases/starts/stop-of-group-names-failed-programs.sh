@@ -1,6 +1,7 @@
 #!/bin/bash
-# Two groups each have a program that has failed. "stop GROUP:*" records no stop for it, so that it starts after an
-# update. The command must warn of that, and its advice must keep the program down although an election follows.
+# "stop GROUP:*" records no stop for a program that has failed, so that the program starts after an update. The command
+# must warn of that, and its advice must keep the program down although an election follows. The failed own:agent is
+# never stopped, and shows that the election retries failed programs.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../starts.bash"
 port=44170 nodes=3

@@ -174,7 +174,7 @@ def find_missing_effect(event: Event, after: list[Life], wishes: Wishes) -> str:
 
 
 def _may_leave_down(event: Event, unit: Unit, journal: Journal) -> bool:
-    """Reports whether a successful start may lack a unit, because it is optional and something was wrong before."""
+    """Reports whether the application may start without a unit. An optional one may fail, unless the site was calm."""
     is_optional = unit == API and event.line.verb in ("start_application", "restart_application")
     return is_optional and not event.is_on_calm_site and journal.allow(Exempt.ONLY_REQUIRED_PROGRAMS_COUNT)
 

@@ -14,7 +14,7 @@ from .sets import DEPENDENTS, MANAGED, STEPS, WORKERS, Version, failure_strategy
 RUN, STOP = "run", "stop"
 PLAIN = ("agent", "proxy", "other")
 REPLICATED = ("worker", "billing", "backup")
-# Within so many seconds, the cluster notices that a host has left, and restarts the application.
+# The cluster needs at most this many seconds to notice that a host has left, and to restart the application.
 FAILOVER_TIME = 20
 
 
