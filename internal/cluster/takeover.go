@@ -229,6 +229,8 @@ func (c *Core) resumeTicket(l loss) *ticket {
 			return nil
 		}
 		t.AwaitsStop = false
+		// If the ticket of a running step waited for an earlier process, it could miss the exit and repeat the step.
+		t.IsOutOfOrder = t.IsOutOfOrder || (p.isStep() && p.state.IsRunning())
 	}
 	t.IsUnderWay = false
 	t.IsResumed = true

@@ -21,6 +21,19 @@ func TestOrdinary(t *testing.T) {
 	})
 }
 
+// TestRegressionsOrdinary plays the seeds that once revealed bugs.
+func TestRegressionsOrdinary(t *testing.T) {
+	for seed, about := range map[uint64]string{
+		20270105100346: "a restart interrupts a step that the Master has started",
+		20270105005560: "a restart interrupts a step that a drain waits for",
+		20270105000954: "an inherited step exits while an earlier process fails over",
+	} {
+		if _, err := (Ordinary{Seed: seed, Quiet: true}).Run(); err != nil {
+			t.Errorf("%s: %v", about, err)
+		}
+	}
+}
+
 // TestSimulationNeighbors runs the Neighbors scenario.
 func TestSimulationNeighbors(t *testing.T) {
 	t.Parallel()

@@ -61,7 +61,11 @@ func (s *appDecision) findObjection(e *entry) Reason {
 	// Only the force retriesServices gives a process one more try, and it gives none to a step.
 	getsNoRetry := e.IsStep || force == startsMissing
 	staysFinished := e.Phase == PhaseExited || force == startsMissing
+	// The restart that has interrupted a step runs that step itself. A host step may have succeeded on another host.
+	hasSucceededInRestart := e.ticket.IsInterrupted && e.IsStep && !e.isHostStep() && e.Phase == PhaseExited
 	switch {
+	case hasSucceededInRestart && !e.ticket.Kind.IsRequest():
+		return Finished
 	case force == startsAll, e.isOnItsWay():
 		return None
 	case e.IsDone:
