@@ -70,8 +70,10 @@ func TestCompressor(t *testing.T) {
 	}
 
 	// Without a Compressor, files that were compressed earlier are still rotated.
+	w.Close() // Writers of one file share it, so an open w would compress the new backups too.
 	plain := newWriter(t, path, 4, 3)
 	write(t, plain, "new\n", "newer\n")
+	c.work.Wait()
 	if got, want := names(t, folder), "log log.1 log.2 log.3.gz"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
