@@ -230,11 +230,14 @@ func (c *Core) awaitsStrategy(app *application) bool {
 	return slices.Contains(c.listAwaitingStrategy(), app.name)
 }
 
-// listAwaitingStrategy returns the names of the applications for which awaitsStrategy is true.
+// listAwaitingStrategy returns the names of the applications for which awaitsStrategy is true. A failure does not count
+// while a peer plans to start the process. The strategy waits for that start, which in turn may wait for the tickets of
+// the Master, so these must not wait for the strategy.
 func (c *Core) listAwaitingStrategy() (names []string) {
 	for _, l := range c.lost {
 		p := l.proc
-		if l.hasFailed && p.rules.RunningFailure.WholeApplication() && p.frozen == nil && len(p.upNodes()) == 0 {
+		needsStrategy := l.hasFailed && p.rules.RunningFailure.WholeApplication() && len(p.upNodes()) == 0
+		if needsStrategy && p.frozen == nil && !c.hasPeerPlannedStart(p) {
 			names = appendNew(names, p.app.name)
 		}
 	}

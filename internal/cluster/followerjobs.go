@@ -39,9 +39,13 @@ func (c *Core) hasJobOnPeer(app *application) bool {
 // copy. That node gets one tick to notice the loss and to publish its start.
 func (c *Core) isLeftToPeer(l loss) bool {
 	isRecent := c.now.Sub(l.at) < tickPeriod
-	willStart := func(n *node) bool { return n != c.self && n.plansStartOf(l.proc) }
 	mayYetPublishStart := isRecent && c.hasJobOnPeer(l.proc.app)
-	return mayYetPublishStart || slices.ContainsFunc(c.runningNodes(), willStart)
+	return mayYetPublishStart || c.hasPeerPlannedStart(l.proc)
+}
+
+// hasPeerPlannedStart reports whether a job of another node has yet to start the process.
+func (c *Core) hasPeerPlannedStart(p *proc) bool {
+	return slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n != c.self && n.plansStartOf(p) })
 }
 
 // plansStartOf reports whether a job of the node has yet to start the process.
