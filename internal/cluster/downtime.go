@@ -26,6 +26,9 @@ type downtime struct {
 	ForgottenBy string `json:"forgotten_by,omitempty"`
 	// WasStopped is true if a user had stopped the forgotten run, so that it did not end with its node.
 	WasStopped bool `json:"was_stopped,omitempty"`
+	// WasAwaitingStart is true if a user's restart had stopped the forgotten run, and the start had not followed.
+	// Releases up to 0.6 do not save it.
+	WasAwaitingStart bool `json:"was_awaiting_start,omitempty"`
 	// Args holds the extra arguments of the forgotten run.
 	Args string `json:"args,omitempty"`
 	// PredecessorsAtFailure is nil unless the local node has seen the process fail as a step; see prematuresteps.go.
@@ -45,6 +48,7 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 			p.downtime.IsRunForgotten = false
 			p.downtime.ForgottenBy = ""
 			p.downtime.WasStopped = false
+			p.downtime.WasAwaitingStart = false
 		}
 		if old != nil && old.State.IsRunning() && info.crashed() {
 			c.noteStepFailure(p)
@@ -59,6 +63,7 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 		p.downtime.IsRunForgotten = true
 		p.downtime.ForgottenBy = n.id.Identifier
 		p.downtime.WasStopped = c.isStoppedByUser(p)
+		p.downtime.WasAwaitingStart = old.isUserStop() && !p.downtime.WasStopped
 		p.downtime.Args = old.ExtraArgs
 		if info == nil {
 			p.downtime.RemovedFrom = n.id.Identifier

@@ -372,6 +372,7 @@ func (c *Core) describeRuns(p *proc, d *plan.Process) {
 	}
 	if p.downtime.IsRunForgotten {
 		d.LastNode = cmp.Or(p.downtime.ForgottenBy, c.cfg.Self)
+		d.WasAwaitingStart = p.downtime.WasAwaitingStart
 	}
 	d.Phase = p.describePhase(last)
 }

@@ -27,6 +27,8 @@ func TestRegressionsOrdinary(t *testing.T) {
 		20270105100346: "a restart interrupts a step that the Master has started",
 		20270105005560: "a restart interrupts a step that a drain waits for",
 		20270105000954: "an inherited step exits while an earlier process fails over",
+		20270105200365: "the host of web reboots during a restart whose migration fails",
+		20270106002029: "the hosts of web and of the migration reboot during a restart, and the migration fails",
 	} {
 		if _, err := (Ordinary{Seed: seed, Quiet: true}).Run(); err != nil {
 			t.Errorf("%s: %v", about, err)

@@ -25,7 +25,8 @@ func (n *Node) Shutdown(restart bool) {
 		n.availability = cluster.Reserved
 	}
 	for _, ch := range slices.Clone(n.procs) {
-		ch.info.EndsWithNode = true
+		// A process that is already stopping keeps the cause of that stop, as in the daemon.
+		ch.info.EndsWithNode = ch.info.State.IsRunning()
 		if ch.info.State == process.Backoff {
 			n.setState(ch, process.Fatal)
 		}

@@ -114,6 +114,8 @@ type Process struct {
 	IsDone bool
 	// IsGivenUp is true if the cluster has tried to start the process since its last run, and has not found a node.
 	IsGivenUp bool
+	// WasAwaitingStart is true if a user's restart had already stopped the process when the node of its last run ended.
+	WasAwaitingStart bool
 	// IsFrozen is true if a lost node may still run the process, and its partition policy is FREEZE.
 	IsFrozen bool
 	// HasLeftover is true if a node is still stopping a copy that has outlived a killed daemon. Phase ignores that copy.

@@ -25,8 +25,8 @@ type predecessors struct {
 
 	// These processes are required, are down, and have no live ticket.
 	failed, missing *Process
-	// unfinishedStep has not succeeded. failedUntiedStep has failed, and is not tied to a host.
-	unfinishedStep, failedUntiedStep *Process
+	// unfinishedStep has not succeeded, and failedStep has failed. failedUntiedStep has failed, and is not tied to a host.
+	unfinishedStep, failedStep, failedUntiedStep *Process
 
 	// unready is required, and is neither ready nor finished.
 	unready *Process
@@ -89,6 +89,7 @@ func (b *predecessors) addDown(app *Application, e *entry) {
 	if e.IsStep {
 		noteFirst(&b.missing, e, e.isStoppedByUser())
 		noteFirst(&b.unfinishedStep, e, true)
+		noteFirst(&b.failedStep, e, e.Phase == PhaseFailed)
 		noteFirst(&b.failedUntiedStep, e, e.Phase == PhaseFailed && !app.isTied(e.Process))
 	}
 }
@@ -110,12 +111,7 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 	case haltsAtSteps:
 		blocker = b.unfinishedStep
 		if e.hasEndedWithNode() {
-			// The process was running, so only a step that has failed since its start halts it. A tied step only keeps
-			// it from that step's host.
-			blocker = b.failedUntiedStep
-			if blocker != nil && blocker.StartedAt < e.StartedAt {
-				blocker = nil
-			}
+			blocker = b.findFailureSinceStart(e)
 		}
 	case haltsAtFailures:
 		blocker = b.failed
@@ -127,6 +123,20 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 		return Verdict{}
 	}
 	return Verdict{Act: Withdraw, Reason: Halted, Blocker: blocker}
+}
+
+// findFailureSinceStart returns the step that halts a process whose node has ended, or nil. The process has run before,
+// so only a step that has failed since its start halts it. If the process was still running, a tied step only keeps it
+// from that step's host. If a restart had stopped it, the reboot of its node must not release it from any failed step.
+func (b *predecessors) findFailureSinceStart(e *entry) *Process {
+	step := b.failedUntiedStep
+	if e.WasAwaitingStart {
+		step = b.failedStep
+	}
+	if step != nil && step.StartedAt < e.StartedAt {
+		return nil
+	}
+	return step
 }
 
 // checkOrder makes a ticket wait for the earlier processes of its application. Of those that the ticket has to wait
