@@ -142,8 +142,12 @@ func (o *operation) confirmLocations(ctx context.Context, words []string) {
 	}
 	_ = o.runner.Call(ctx, "", "ops.on", &responses, strings.Join(nodes, ","), "supervisor.getAllProcessInfo")
 	o.locations = maps.Clone(o.locations)
+	o.silentNodes = nodes
 	for _, response := range responses {
 		node := response.Node
+		if len(response.Value) > 0 {
+			o.silentNodes = slices.DeleteFunc(o.silentNodes, func(other string) bool { return other == node })
+		}
 		for _, info := range response.Value {
 			l, isManaged := o.locations[info.Namespec()]
 			if !isManaged {

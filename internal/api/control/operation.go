@@ -38,6 +38,8 @@ type operation struct {
 	withdrawals map[string]rpc.Fault
 	// withdrawn lists the processes for which withdrawStarts has sent a stop to the cluster.
 	withdrawn []string
+	// silentNodes lists the nodes that have not confirmed the locations; see confirmLocations.
+	silentNodes []string
 	// startsAll is set if the operation starts or restarts all processes of its node at once.
 	startsAll bool
 	// blocked lists the starts whose results have not been reported yet; see blockedstarts.go.
@@ -80,7 +82,7 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	}
 	o.reportBlockedStarts(ctx)
 	if verb == ops.Stop && err == nil {
-		o.warnOfUnreachedNodes(names)
+		o.warnOfUnreachedNodes(ctx, names)
 		o.warnOfUnrecordedStops(names)
 		if o.runner.ListsLastingStops && slices.Contains(names, "all") {
 			o.adviseOnLastingStops(ctx)

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,14 +29,21 @@ func (all Locations) DescribeUnreached(words []string) (sentences []string) {
 
 // warnOfUnreachedNodes warns of the lost nodes that a stop has missed. A stop on chosen nodes is not meant for other
 // nodes. For "all", only the processes that were running on the server count. A lost node may have older copies of them.
-func (o *operation) warnOfUnreachedNodes(words []string) {
+func (o *operation) warnOfUnreachedNodes(ctx context.Context, words []string) {
 	if o.isOnOneNode() {
 		return
 	}
 	if slices.Contains(words, "all") {
 		words = o.locations.Names(func(l Location) bool { return slices.Contains(l.Running, l.Node) })
 	}
-	for _, sentence := range o.locations.DescribeUnreached(words) {
+	locations := o.locations
+	// The cluster may have declared a silent node lost while the command was waiting for it.
+	if len(o.silentNodes) > 0 {
+		if current, err := Locate(ctx, o.runner.Call); err == nil {
+			locations = current
+		}
+	}
+	for _, sentence := range locations.DescribeUnreached(words) {
 		o.warnf("%s", sentence)
 	}
 }
