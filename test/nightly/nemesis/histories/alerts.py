@@ -27,9 +27,9 @@ def _has_failed_apply(journal: Journal, start: float, end: float) -> bool:
 
 
 def _has_failed_start(journal: Journal, program: str, start: float, end: float) -> bool:
-    """Reports whether a user's start of a program has found no node, which makes the program FATAL."""
+    """Reports whether a user's start of a program has found no node or lost it, which makes the program FATAL."""
     starts = [event for event in journal.events if event.action in ("start", "restart") and event.status != 0]
-    failure = re.compile(rf"{program}: .*No resource available")
+    failure = re.compile(rf"{program}: .*(No resource available|abnormal termination)")
     return any(event.began <= end and start <= event.ended and failure.search(event.output) for event in starts)
 
 

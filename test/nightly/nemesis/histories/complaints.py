@@ -5,7 +5,7 @@ from .journal import Problem, program_of
 from .rest import Rest
 from .script import HOSTS
 from .sets import MANAGED, STEPS, allowed_hosts, failure_strategy
-from .wishes import DB, JOB, Unit
+from .wishes import DB, JOB, PLAIN, Unit
 
 # These checks say that a process is down or waits.
 GAP_CHECKS = ("fatal", "exited", "missing", "needs", "degraded", "placement", "unstable")
@@ -28,8 +28,8 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
         )
     if problem.check in ("flapping", "unstable"):
         has_failed = any(life.has_failed and life.program == program for life in rest.all_lives)
-        # The absence of a host can end a lease, and can make the strategy restart the application.
-        follows_strategy = program in (*MANAGED, *STEPS) and failure_strategy(journal.features) == "RESTART_APPLICATION"
+        # The absence of a host can end a lease, and can make the strategy restart a managed program.
+        follows_strategy = program in (*MANAGED, *STEPS) and failure_strategy(journal.features) != "CONTINUE"
         follows_absences = len(journal.absences) >= 3 and (follows_strategy or "losing its lease" in problem.text)
         return (has_failed or follows_absences) and journal.allow(Exempt.FLAPPING_LASTS)
     if problem.check == "lost":
@@ -62,7 +62,9 @@ def is_about(problem: Problem, unit: Unit) -> bool:
 def _has_given_up(program: str, rest: Rest) -> bool:
     """Reports whether the last process of a program has crashed. A later stop does not undo that failure."""
     lives = [life for life in rest.all_lives if life.program == program]
-    return bool(lives) and max(lives, key=lambda life: life.began).has_failed
+    # Each host has its own process of a plain program.
+    series = [[life for life in lives if life.host == host] for host in HOSTS] if program in PLAIN else [lives]
+    return any(max(each, key=lambda life: life.began).has_failed for each in series if each)
 
 
 def _has_gap(program: str, rest: Rest) -> bool:
