@@ -140,6 +140,8 @@ def check_status(event: Event, journal: Journal, wishes: Wishes) -> Iterator[Fin
         is_sensible = bool(wishes.previous_versions) and steps_forward > 0
     if event.action in PROCESS_VERBS and not wishes.named_units(event):
         is_sensible = False
+    if event.action == "scale" and not any(life.program == "worker" for life in event.alive_before):
+        is_sensible = False  # The set in use has no worker.
     if event.is_on_calm_site and is_sensible:
         yield Finding(6, f"{command} fails on a calm site", f"{event}: {' '.join(event.output.split())[-300:]}")
 

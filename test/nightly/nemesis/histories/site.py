@@ -141,7 +141,9 @@ class Site:
         elif line.verb == "apply":
             event.status, event.output = self.apply(line.host, event.version, self.journal.features)
         else:
-            event.status, event.output = self.ctl(line.host, " ".join(line.words).replace("billing", exclusive))
+            # A command that doctor has advised has the present name already.
+            command = re.sub(r"billing\d*", exclusive, " ".join(line.words))
+            event.status, event.output = self.ctl(line.host, command)
         event.alive_after = self.ledger.alive()
         event.ended = time.time()
         if event.output or event.status:
