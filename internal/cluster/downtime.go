@@ -26,8 +26,8 @@ type downtime struct {
 	ForgottenBy string `json:"forgotten_by,omitempty"`
 	// WasStopped is true if a user had stopped the forgotten run, so that it did not end with its node.
 	WasStopped bool `json:"was_stopped,omitempty"`
-	// WasAwaitingStart is true if a user's restart had stopped the forgotten run, and the start had not followed.
-	// Releases up to 0.6 do not save it.
+	// WasAwaitingStart is true if a user had stopped the forgotten run and had also asked for a new start, as in a
+	// restart. Releases up to 0.6 do not save it.
 	WasAwaitingStart bool `json:"was_awaiting_start,omitempty"`
 	// Args holds the extra arguments of the forgotten run.
 	Args string `json:"args,omitempty"`

@@ -230,9 +230,9 @@ func (c *Core) awaitsStrategy(app *application) bool {
 	return slices.Contains(c.listAwaitingStrategy(), app.name)
 }
 
-// listAwaitingStrategy returns the names of the applications for which awaitsStrategy is true. A failure does not count
-// while a peer plans to start the process. The strategy waits for that start, which in turn may wait for the tickets of
-// the Master, so these must not wait for the strategy.
+// listAwaitingStrategy returns the names of the applications for which awaitsStrategy is true. It ignores a failed
+// process that a peer plans to start. Otherwise the strategy could deadlock: it waits for the peer's start, which may
+// wait for the Master's tickets, which wait for the strategy.
 func (c *Core) listAwaitingStrategy() (names []string) {
 	for _, l := range c.lost {
 		p := l.proc

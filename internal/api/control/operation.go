@@ -38,7 +38,7 @@ type operation struct {
 	withdrawals map[string]rpc.Fault
 	// withdrawn lists the processes for which withdrawStarts has sent a stop to the cluster.
 	withdrawn []string
-	// silentNodes lists the nodes that have not confirmed the locations; see confirmLocations.
+	// silentNodes lists the nodes that have returned no processes to confirmLocations.
 	silentNodes []string
 	// startsAll is set if the operation starts or restarts all processes of its node at once.
 	startsAll bool

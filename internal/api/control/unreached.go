@@ -39,7 +39,7 @@ func (o *operation) warnOfUnreachedNodes(ctx context.Context, words []string) {
 	locations := o.locations
 	// The cluster may have declared a silent node lost while the command was waiting for it.
 	if len(o.silentNodes) > 0 {
-		if current, err := Locate(ctx, o.runner.Call); err == nil {
+		if current, err := Locate(ctx, o.runner.Call); err == nil && len(current) > 0 {
 			locations = current
 		}
 	}

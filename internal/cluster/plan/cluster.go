@@ -114,7 +114,7 @@ type Process struct {
 	IsDone bool
 	// IsGivenUp is true if the cluster has tried to start the process since its last run, and has not found a node.
 	IsGivenUp bool
-	// WasAwaitingStart is true if a user's restart had already stopped the process when the node of its last run ended.
+	// WasAwaitingStart is true if the node of the last run ended between a user's stop and start, as in a restart.
 	WasAwaitingStart bool
 	// IsFrozen is true if a lost node may still run the process, and its partition policy is FREEZE.
 	IsFrozen bool

@@ -25,8 +25,8 @@ type predecessors struct {
 
 	// These processes are required, are down, and have no live ticket.
 	failed, missing *Process
-	// unfinishedStep has not succeeded, and failedStep has failed. failedUntiedStep has failed, and is not tied to a host.
-	unfinishedStep, failedStep, failedUntiedStep *Process
+	// unfinishedStep has not succeeded. The other two steps have failed, and differ in whether they are tied to a host.
+	unfinishedStep, failedTiedStep, failedUntiedStep *Process
 
 	// unready is required, and is neither ready nor finished.
 	unready *Process
@@ -89,7 +89,7 @@ func (b *predecessors) addDown(app *Application, e *entry) {
 	if e.IsStep {
 		noteFirst(&b.missing, e, e.isStoppedByUser())
 		noteFirst(&b.unfinishedStep, e, true)
-		noteFirst(&b.failedStep, e, e.Phase == PhaseFailed)
+		noteFirst(&b.failedTiedStep, e, e.Phase == PhaseFailed && app.isTied(e.Process))
 		noteFirst(&b.failedUntiedStep, e, e.Phase == PhaseFailed && !app.isTied(e.Process))
 	}
 }
@@ -125,18 +125,18 @@ func (b *predecessors) checkHalts(e *entry) Verdict {
 	return Verdict{Act: Withdraw, Reason: Halted, Blocker: blocker}
 }
 
-// findFailureSinceStart returns the step that halts a process whose node has ended, or nil. The process has run before,
-// so only a step that has failed since its start halts it. If the process was still running, a tied step only keeps it
-// from that step's host. If a restart had stopped it, the reboot of its node must not release it from any failed step.
+// findFailureSinceStart returns the failed step that halts e after the node of e has ended, or nil. A step that failed
+// before the last run of e does not count. A tied step only keeps e from the host of that step, unless e was already
+// waiting for it: the reboot of a node must not continue a restart that the step has halted.
 func (b *predecessors) findFailureSinceStart(e *entry) *Process {
-	step := b.failedUntiedStep
-	if e.WasAwaitingStart {
-		step = b.failedStep
+	isRecent := func(step *Process) bool { return step != nil && step.StartedAt >= e.StartedAt }
+	switch {
+	case isRecent(b.failedUntiedStep):
+		return b.failedUntiedStep
+	case e.WasAwaitingStart && isRecent(b.failedTiedStep):
+		return b.failedTiedStep
 	}
-	if step != nil && step.StartedAt < e.StartedAt {
-		return nil
-	}
-	return step
+	return nil
 }
 
 // checkOrder makes a ticket wait for the earlier processes of its application. Of those that the ticket has to wait

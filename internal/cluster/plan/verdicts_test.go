@@ -247,6 +247,19 @@ func TestOnlyLaterFailureOfStepHaltsLostProgram(t *testing.T) {
 	w.want(t, web, isWithdrawn(Halted, migrate))
 }
 
+func TestTiedStepHaltsOnlyProgramThatAwaitedIt(t *testing.T) {
+	w := newWorld()
+	migrate, web := w.step("shop:migrate", 1, "n2").failed("n2"), w.service("shop:web", 2).lost()
+	w.issue(web, Sequence)
+	w.want(t, web, starts)
+
+	web.WasAwaitingStart = true
+	w.want(t, web, isWithdrawn(Halted, migrate))
+
+	web.StartedAt = migrate.StartedAt + 1
+	w.want(t, web, starts)
+}
+
 func TestResumedRequestHaltsAtFailure(t *testing.T) {
 	w := newWorld()
 	db, web := w.service("shop:db", 1).failed("n1"), w.service("shop:web", 2)
