@@ -151,6 +151,8 @@ def find_missing_effect(event: Event, after: list[Life], wishes: Wishes) -> str:
     if event.action in PROCESS_VERBS:
         for unit in sorted(wishes.named_units(event) - {JOB}):
             copies = [life for life in after if unit_of(life) == unit]
+            if event.name == "all" and not copies and unit not in wishes.certain_units():
+                continue
             if event.action == "stop" and any(life in event.alive_before for life in copies):
                 return f"{unit} still runs"
             if event.action != "stop" and not copies and not _may_leave_down(event, unit, wishes.journal):

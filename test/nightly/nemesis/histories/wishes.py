@@ -71,6 +71,10 @@ class Wishes:
     def all_units(self) -> set[Unit]:
         return {unit for version in self.versions for unit in units_of(version, max(self.workers))}
 
+    def certain_units(self) -> set[Unit]:
+        """Returns the units that exist whichever version a failed apply has left."""
+        return set.intersection(*(set(units_of(each, max(self.workers))) for each in self.versions))
+
     def has_outlived_daemon(self, stop: Event) -> bool:
         """Reports whether the host of a `stop all` has started its daemon again since, without restore_state."""
         return "restore-state" not in self.journal.features and any(
@@ -245,7 +249,7 @@ class Wishes:
     def _record_apply(self, event: Event) -> None:
         targets = {event.version} if event.version else set(self.previous_versions)
         self.known_versions |= targets
-        units_before = set.intersection(*(set(units_of(each, max(self.workers))) for each in self.versions))
+        units_before = self.certain_units()
         is_contested = any(event.overlaps(other) and other.action == "apply" for other in self.journal.events)
         if is_contested:
             self.versions = set(self.known_versions)
