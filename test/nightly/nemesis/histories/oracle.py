@@ -157,7 +157,7 @@ def find_missing_effect(event: Event, after: list[Life], wishes: Wishes) -> str:
                 return f"{unit} still runs"
             if event.action != "stop" and not copies and not _may_leave_down(event, unit, wishes.journal):
                 return f"{unit} does not run"
-            if event.action == "restart" and all(life in event.alive_before for life in copies):
+            if event.action == "restart" and copies and all(life in event.alive_before for life in copies):
                 return f"{unit} has not been restarted"
     elif event.action == "apply" and event.version:
         for life in after:
@@ -224,7 +224,10 @@ def find_disturbed(rest: Rest, event: Event) -> list[Life]:
     if not may_run_steps:
         steps = [life for life in rest.all_lives if life.program in STEPS and life.began > event.began]
         # A mount belongs to its host. Any other step may only be repeated with a warning that names it.
-        disturbed += [life for life in steps if life.program != "mount" and life.program not in event.output]
+        unannounced = [life for life in steps if life.program != "mount" and life.program not in event.output]
+        lacks_warning = event.action == "drain" and event.is_on_old_node
+        if unannounced and not (lacks_warning and journal.allow(Exempt.OLD_NODE_LACKS_PROTECTIONS)):
+            disturbed += unannounced
     has_failed = any(
         life.has_failed and life.program in MANAGED and life.ended > event.began for life in rest.all_lives
     )
