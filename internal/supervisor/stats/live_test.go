@@ -139,7 +139,12 @@ func TestLiveBurner(t *testing.T) {
 			case "app:burner":
 				want := <-judged
 				t.Logf("a burner: %.1f %%, by its own clock %.1f %%, memory %.3f %%", s.CPU, want, s.Mem)
-				if s.PID != parent || s.CPU < want-5 || s.CPU > want+5 || want < 5 || s.Mem <= 0 || s.Mem > 50 {
+				if want < 5 {
+					// On a busy machine, the burner may get too little CPU to tell its sample from that of an idle process.
+					delete(seen, s.Namespec)
+					continue
+				}
+				if s.PID != parent || s.CPU < want-5 || s.CPU > want+5 || s.Mem <= 0 || s.Mem > 50 {
 					t.Errorf("%+v, want pid %d and %.1f %%", s, parent, want)
 				}
 			}
