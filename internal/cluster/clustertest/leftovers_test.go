@@ -21,14 +21,25 @@ type shopRules struct {
 func (s shopRules) start(t *testing.T) *World {
 	t.Helper()
 	program := func(name string, sequence int, extra string) string {
-		return fmt.Sprintf("<program name=%q>%s%s%s%s</program>", name, element("start_sequence", sequence),
-			element("identifiers", s.nodes), element("required", true), extra)
+		return requiredProgram(name, sequence, s.nodes, extra)
 	}
 	strategy := element("running_failure_strategy", s.strategy)
 	text := `<application name="shop">` + element("start_sequence", 1) + element("distribution", s.distribution) +
 		element("identifiers", s.nodes) + "<programs>" + program("db", 1, strategy) +
 		program("migrate", 2, element("wait_exit", true)) + program("web", 3, strategy) + "</programs></application>"
-	core := cluster.Config{Rules: lazyRules(text)(), Strict: true, Conciliation: s.conciliation}
+	return startShop(t, text, s.conciliation)
+}
+
+// requiredProgram returns the rules of a required program. extra holds further elements.
+func requiredProgram(name string, sequence int, nodes, extra string) string {
+	return fmt.Sprintf("<program name=%q>%s%s%s%s</program>", name, element("start_sequence", sequence),
+		element("identifiers", nodes), element("required", true), extra)
+}
+
+// startShop returns a cluster of three nodes in which ordinaryPrograms run under the rules in text.
+func startShop(t *testing.T, text string, conciliation rules.ConciliationStrategy) *World {
+	t.Helper()
+	core := cluster.Config{Rules: lazyRules(text)(), Strict: true, Conciliation: conciliation}
 	core.Sync[rules.SyncStrict] = true
 	w := New(Config{Seed: 1, Core: core, Nodes: []string{"n1", "n2", "n3"}, Programs: ordinaryPrograms})
 	w.quietTime = quietTime

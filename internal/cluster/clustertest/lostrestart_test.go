@@ -60,18 +60,11 @@ func TestFailedRestartStaysHaltedAfterReboot(t *testing.T) {
 	for _, stepNodes := range []string{"n3", "n3,n1"} {
 		for _, cutsPower := range []bool{false, true} {
 			t.Run(fmt.Sprint("step on ", stepNodes, ", power cut ", cutsPower), func(t *testing.T) {
-				program := func(name string, sequence int, nodes, extra string) string {
-					return fmt.Sprintf("<program name=%q>%s%s%s%s</program>", name, element("start_sequence", sequence),
-						element("identifiers", nodes), element("required", true), extra)
-				}
 				text := `<application name="shop">` + element("start_sequence", 1) + "<programs>" +
-					program("db", 1, "n3", "") + program("migrate", 2, stepNodes, element("wait_exit", true)) +
-					program("web", 3, "n2,n1", "") + "</programs></application>"
-				core := cluster.Config{Rules: lazyRules(text)(), Strict: true, Conciliation: rules.ConciliationUser}
-				core.Sync[rules.SyncStrict] = true
-				w := New(Config{Seed: 1, Core: core, Nodes: []string{"n1", "n2", "n3"}, Programs: ordinaryPrograms})
-				w.quietTime = quietTime
-				w.repair()
+					requiredProgram("db", 1, "n3", "") +
+					requiredProgram("migrate", 2, stepNodes, element("wait_exit", true)) +
+					requiredProgram("web", 3, "n2,n1", "") + "</programs></application>"
+				w := startShop(t, text, rules.ConciliationUser)
 
 				w.Node("n1").SendRequest(cluster.RestartApplication{Name: "shop"})
 				w.Run(20 * time.Second)

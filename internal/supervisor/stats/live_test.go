@@ -140,7 +140,8 @@ func TestLiveBurner(t *testing.T) {
 				want := <-judged
 				t.Logf("a burner: %.1f %%, by its own clock %.1f %%, memory %.3f %%", s.CPU, want, s.Mem)
 				if want < 5 {
-					// On a busy machine, the burner may get too little CPU to tell its sample from that of an idle process.
+					// The check below has a tolerance of 5 percentage points, so it would accept a reading of zero here.
+					// A busy machine can starve the child process like this. Wait for the next sample.
 					delete(seen, s.Namespec)
 					continue
 				}
