@@ -2,11 +2,11 @@
 # Three of them have parts that can run alone, as in "make nightly ONLY=nemesis".
 include test/common.mk
 
-.PHONY: build demo test test-system race race-build lint nightly format pictures dist packages
+.PHONY: build demo test test-system race lint nightly format pictures dist packages
 
 # Writes static binaries to bin/. An older Go cannot read go.mod, and its own message does not help.
 build:
-	@$(GO) list -m >/dev/null || { echo 'This needs Go 1.26. Get it from https://go.dev/dl, or let Go 1.21 or later fetch it: export GOTOOLCHAIN=auto'; exit 1; }
+	@$(GO) list -m >/dev/null || { echo 'This needs Go 1.27. Get it from https://go.dev/dl, or let Go 1.21 or later fetch it: export GOTOOLCHAIN=auto'; exit 1; }
 	@[ -d bin ] || echo 'The first build takes a few minutes.'
 	$(GO) build -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo ./examples/clients/goclient
 	@$(GO) build -o bin/cache/ ./test/blackbox/wire
@@ -15,11 +15,11 @@ build:
 demo: build
 	bin/demo
 
-# Tests the demo, and every package outside test/. A slow test skips itself.
+# Tests the demo, the stored data of all releases, and every package outside test/. A slow test skips itself.
 test:
 	@echo 'The first run takes about 8 minutes on two cores, most of it for compiling.'
 	@$(MAKE) build
-	$(RUN_TESTS) -save-skipped $(abspath $(SKIPPED)) -- $(TEST_FLAGS) -short ./test/system/examples/quickstart $(OUTSIDE_TEST)
+	$(RUN_TESTS) -save-skipped $(abspath $(SKIPPED)) -- $(TEST_FLAGS) -short ./test/system/examples/quickstart ./test/system/stored $(OUTSIDE_TEST)
 
 # Tests whole daemons, and runs what make test has skipped. Some of these tests need root.
 test-system: build
@@ -30,15 +30,12 @@ test-system: build
 RACE = -race -tags netgo,osusergo
 # These tests take minutes under the race detector because of their bulk data. Only make nightly runs them with it.
 BULK_TESTS = ^Test(LongLines|MaxRead)$$
-race: build race-build
-	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(ONE_THREAD) $(TEST_FLAGS) -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
-		supervisor/logfile cluster/node cluster/node/gossip state/history/eventlog access/listener apps/ingress/proxy \
-		apps/appdata/snapshot/... apps/appdata apps/appdata/datadir apps/appdir)
-	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
-
-# Builds the daemon into bin/race/, with the race detector enabled.
-race-build:
+RACE_PACKAGES = $(addprefix ./internal/,supervisor supervisor/child supervisor/logfile cluster/node cluster/node/gossip \
+	state/history/eventlog access/listener apps/ingress/proxy apps/appdata/snapshot/... apps/appdata apps/appdata/datadir apps/appdir)
+race: build
 	CGO_ENABLED=1 $(GO) build $(RACE) -o bin/race/ ./supvisors
+	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(ONE_THREAD) $(TEST_FLAGS) -short -skip '$(BULK_TESTS)' $(RACE_PACKAGES)
+	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
 
 # Checks Go, Python, shell scripts and workflows without running them.
 lint:

@@ -23,11 +23,12 @@ import (
 
 // site is a test gateway with the real method table. It records RPC calls instead of running them.
 type site struct {
-	t     *testing.T
-	url   string
-	calls []string
-	value any   // value is the result of every call.
-	err   error // err is the error of every call.
+	t       *testing.T
+	url     string
+	gateway *rest.Gateway
+	calls   []string
+	value   any   // value is the result of every call.
+	err     error // err is the error of every call.
 }
 
 func newSite(t *testing.T, change func(*rest.Config)) *site {
@@ -52,7 +53,7 @@ func newSite(t *testing.T, change func(*rest.Config)) *site {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.url = handlertest.Serve(t, g)
+	s.url, s.gateway = handlertest.Serve(t, g), g
 	return s
 }
 
@@ -60,6 +61,15 @@ func newSite(t *testing.T, change func(*rest.Config)) *site {
 func (s *site) do(verb, target, body string, headers ...string) handlertest.Reply {
 	s.t.Helper()
 	return handlertest.Do(s.t, verb, s.url, target, body, headers...)
+}
+
+// The request bypasses Go's client, which would escape the path anew.
+func TestEscapedSlashBesideUnescapedCharacter(t *testing.T) {
+	s := newSite(t, nil)
+	s.gateway.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("POST", "/supervisor/sendProcessStdin/p/a%2Fb|{c", nil))
+	if got, want := strings.Join(s.calls, ""), `supervisor.sendProcessStdin["p", "a/b|{c"]`; got != want {
+		t.Errorf("got the call %q, want %q", got, want)
+	}
 }
 
 // TestServerEnds checks that a call interrupted by server shutdown gets no response or a request to retry, and
@@ -72,6 +82,7 @@ func TestServerEnds(t *testing.T) {
 		{nil, errors.New("it ends"), 200},
 		{context.Canceled, errors.New("it ends"), 0},
 		{context.Canceled, rpc.ErrTryAgain, 503},
+		{rpc.NewFault(rpc.Failed, "it is not on disk"), errors.New("the token is revoked"), 400},
 	} {
 		table, err := api.Remote(methods.Declarations(),
 			func(context.Context, string, rpc.Args) (any, error) { return true, c.err })
@@ -270,7 +281,7 @@ func TestBodies(t *testing.T) {
 		{"/supvisors/start_args/p", jsonType, `{"wait": fal`, `supvisors.start_args["p", "", true]`},
 		{"/supvisors/start_args/p", "text/plain", `{"wait": false}`, `supvisors.start_args["p", "", true]`},
 		{"/supvisors/start_args/p", form, `extra_args=a+b&wait=`, `supvisors.start_args["p", "a b", false]`},
-		{"/supvisors/start_args/p?extra_args=%zz", "", "", "400 the query cannot be read"},
+		{"/supvisors/start_args/p?extra_args=%zz;b%20%", "", "", `supvisors.start_args["p", "%zz;b %", true]`},
 		{"/supervisor/sendProcessStdin/p", "text/plain", "two\nlines/",
 			`supervisor.sendProcessStdin["p", "two\nlines/"]`},
 		{"/supervisor/sendRemoteCommEvent/t", "", "", `supervisor.sendRemoteCommEvent["t", ""]`},

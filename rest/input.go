@@ -6,9 +6,11 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -55,7 +57,7 @@ func (in *input) field(p *rpc.Param) (any, error) {
 func (g *Gateway) readInput(w http.ResponseWriter, r *http.Request, kind bodyKind) (in *input, ok bool) {
 	in = &input{}
 	var err error
-	in.query, err = url.ParseQuery(r.URL.RawQuery)
+	in.query, err = parseQuery(r.URL.RawQuery)
 	if err != nil {
 		g.writeError(w, http.StatusBadRequest, "the query cannot be read: "+err.Error())
 		return nil, false
@@ -87,9 +89,22 @@ func (g *Gateway) readInput(w http.ResponseWriter, r *http.Request, kind bodyKin
 	case isJSON:
 		_ = json.Unmarshal(data, &in.object) // Supvisors' gateway also treats invalid JSON as an empty body.
 	case media == "application/x-www-form-urlencoded":
-		in.form, _ = url.ParseQuery(string(data))
+		in.form, _ = parseQuery(string(data))
 	}
 	return in, true
+}
+
+// literalInQuery matches a semicolon and a percent sign, the latter with its digits if it begins an escape.
+var literalInQuery = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`;|%([[:xdigit:]]{2})?`) })
+
+// parseQuery is like url.ParseQuery, but takes a semicolon and a lone percent sign literally, as Supvisors' gateway does.
+func parseQuery(query string) (url.Values, error) {
+	return url.ParseQuery(literalInQuery().ReplaceAllStringFunc(query, func(match string) string {
+		if len(match) > 1 {
+			return match
+		}
+		return url.QueryEscape(match)
+	}))
 }
 
 // parseSegment converts a path segment to the type of parameter p. The error describes the expected value, and

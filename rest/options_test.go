@@ -33,7 +33,7 @@ func TestOpsUseOrRefuseAllInput(t *testing.T) {
 		{"GET /ops/crash/web?n=2", "", "", 200, `["web", 2]`},
 		{"POST /ops/rollback/shop?number=1", json, `{"number": 1}`, 200, `"number": 1`},
 		{"POST /ops/stop_replicas?names=a", form, "here=true", 200, `"here": true`},
-		{"POST /ops/drain/n2?wait=False", "", "", 200, `["n2", false, false]`},
+		{"POST /ops/drain/n2?wait=False", "", "", 200, `["n2", false, false, false]`},
 		{"POST /ops/plan_set", json, `{"files": {"a.conf": "x"}}`, 200, `{"a.conf": "x"}`},
 		{"GET /ops/info?wait=true&_=1&_=2", "", "", 200, ""},
 		{"GET /ops/why/web?_=1&here=true&wait=1", "", "", 200, `["web", true]`},

@@ -37,3 +37,26 @@ func TestFailedOperationHasFailingStatus(t *testing.T) {
 		}
 	}
 }
+
+func TestIncompleteDrainHasFailingStatus(t *testing.T) {
+	s := newSite(t, nil)
+	for _, c := range []struct {
+		change ops.NodeChange
+		status int
+	}{
+		{ops.NodeChange{Node: "n1", Processes: []ops.ProcessChange{{Node: "n2"}}, Warnings: []string{"a file"}}, 200},
+		{ops.NodeChange{Node: "n1", Processes: []ops.ProcessChange{{Node: "n1"}}}, 400},
+		{ops.NodeChange{Node: "n1", Processes: []ops.ProcessChange{{Reason: "it is FATAL"}}}, 400},
+		{ops.NodeChange{Node: "n1", Error: "it does not respond"}, 400},
+	} {
+		s.value = []ops.NodeChange{{Node: "n3"}, c.change}
+		for _, verb := range []string{"drain", "undrain", "remove_node"} {
+			if reply := s.do("POST", "/ops/"+verb+"/n1", ""); reply.StatusCode != c.status {
+				t.Errorf("%s: got %d %s, want %d", verb, reply.StatusCode, reply.Text, c.status)
+			}
+		}
+		if reply := s.do("POST", "/rpc/ops.drain", `["n1"]`); reply.StatusCode != 200 {
+			t.Errorf("got %d %s below /rpc, want 200", reply.StatusCode, reply.Text)
+		}
+	}
+}

@@ -108,6 +108,13 @@ func Forbidden(w http.ResponseWriter, message string) {
 	sendJSON(w, http.StatusForbidden, append(data, '\n'))
 }
 
+// Busy writes a 503 response for a request that the server has no room for.
+func Busy(w http.ResponseWriter, message string) {
+	body := failure{Message: rpc.NewFault(rpc.Busy, message).Text, Code: rpc.Busy}
+	data, _ := rpc.AppendJSON(nil, body) // Encoding a string and a number cannot fail.
+	sendJSON(w, http.StatusServiceUnavailable, append(data, '\n'))
+}
+
 // writeJSON writes value as a JSON response with the given status.
 func (g *Gateway) writeJSON(w http.ResponseWriter, status int, value any) {
 	status, data := g.encodeJSON(status, value)

@@ -71,6 +71,7 @@ var variants = map[string][]variant{
 	"ops.start":                      {{acts: true}},
 	"ops.stop":                       {{acts: true}},
 	"ops.restart":                    {{acts: true}},
+	"ops.start_application":          {{acts: true}},
 	"ops.secret_import":              {{body: "text", kind: textBody}},
 	"ops.secret_set":                 {{body: "value", kind: textBody}},
 	"supervisor.sendProcessStdin":    {{}, {body: "chars", kind: textBody, hidden: true}},

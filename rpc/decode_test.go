@@ -373,3 +373,10 @@ func FuzzText(f *testing.F) {
 		}
 	})
 }
+
+func TestDoctypeWithoutDefinitionsIsSkipped(t *testing.T) {
+	method, _, err := DecodeCall([]byte(`<!DOCTYPE methodCall SYSTEM "a.dtd"><methodCall><methodName>m</methodName></methodCall>`))
+	if method != "m" || err != nil {
+		t.Errorf("got %q, %v", method, err)
+	}
+}

@@ -99,6 +99,10 @@ func NewFault(code int, detail ...string) *Fault {
 	return &Fault{Code: code, Text: text}
 }
 
+// Detail returns the text of f without the name of its code, which [NewFault] puts first. It returns the whole text if
+// no detail follows that name.
+func (f *Fault) Detail() string { return strings.TrimPrefix(f.Text, FaultName(f.Code)+": ") }
+
 // unknownNodeDetail begins the detail of the BAD_NAME fault for a node. An XML-RPC fault has only a code and a
 // text, so clients of all releases use these words to distinguish an unknown node from an unknown process. The
 // words are part of the protocol.

@@ -14,3 +14,19 @@ func TestUnknownNodeFault(t *testing.T) {
 		t.Errorf("unknown process: got the node %q, want none", name)
 	}
 }
+
+func TestFaultDetail(t *testing.T) {
+	for _, tt := range []struct {
+		fault *Fault
+		want  string
+	}{
+		{NewFault(BadName, "web", "no such group"), "web: no such group"},
+		{NewFault(Failed, "BAD_NAME: web"), "BAD_NAME: web"},
+		{NewFault(ShutdownState), "SHUTDOWN_STATE"},
+		{&Fault{Code: Failed, Text: "disk: full"}, "disk: full"},
+	} {
+		if got := tt.fault.Detail(); got != tt.want {
+			t.Errorf("%q: got %q, want %q", tt.fault.Text, got, tt.want)
+		}
+	}
+}

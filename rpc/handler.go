@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"strings"
 	"sync"
 	"time"
 )
@@ -46,6 +47,9 @@ type Handler struct {
 
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if isSupervisorTransport(r) {
+		w.Header().Set("Connection", "close")
+	}
 	body, status, err := h.readBody(w, r)
 	if status != 0 {
 		writeStatus(w, status)
@@ -86,6 +90,15 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		panic(http.ErrAbortHandler) // Aborting shows the client that the response is incomplete.
 	}
+}
+
+// isSupervisorTransport reports whether r comes from the client in Supervisor's Python package. That client fails for
+// good if the server closes an idle connection, but opens a new one if the last response has announced the end. Python's
+// own client sends no Accept header, and reconnects in either case.
+func isSupervisorTransport(r *http.Request) bool {
+	agent := r.UserAgent()
+	isPython := strings.HasPrefix(agent, "Python-xmlrpc/") || strings.HasPrefix(agent, "xmlrpclib.py/")
+	return isPython && r.Header.Get("Accept") == "text/xml"
 }
 
 // responseBuffers pools the buffers for responses. Growing a new buffer to a megabyte costs more than the

@@ -308,3 +308,21 @@ func TestCallerLeaves(t *testing.T) {
 		t.Fatal("the call goes on without its caller")
 	}
 }
+
+func TestOnlySupervisorsTransportMustReconnect(t *testing.T) {
+	for _, c := range []struct{ agent, accept, want string }{
+		{"Python-xmlrpc/3.13", "text/xml", "close"},
+		{"xmlrpclib.py/1.0.1 (by www.pythonware.com)", "text/xml", "close"},
+		{"Python-xmlrpc/3.13", "", ""},
+		{"Go-http-client/1.1", "text/xml", ""},
+	} {
+		body := mustCall(t, "test.getPID")
+		r := httptest.NewRequest(http.MethodPost, Path, bytes.NewReader(body))
+		r.Header = http.Header{"User-Agent": {c.agent}, "Accept": {c.accept}, "Content-Length": {strconv.Itoa(len(body))}}
+		w := httptest.NewRecorder()
+		(&Handler{Table: testTable(t)}).ServeHTTP(w, r)
+		if got := w.Header().Get("Connection"); got != c.want || w.Code != http.StatusOK {
+			t.Errorf("%s with Accept %q: status %d and Connection %q, want %q", c.agent, c.accept, w.Code, got, c.want)
+		}
+	}
+}

@@ -126,7 +126,7 @@ func appendObject(b []byte, n, depth int, member func(i int) (string, reflect.Va
 func appendQuoted(b []byte, s string) []byte {
 	b = append(b, '"')
 	start := 0
-	for i := 0; i < len(s); {
+	for i := countPlainBytes(s); i < len(s); i += countPlainBytes(s[i:]) {
 		escape, size := "", 1
 		switch c := s[i]; {
 		case c >= utf8.RuneSelf:
@@ -157,6 +157,19 @@ func appendQuoted(b []byte, s string) []byte {
 	}
 	b = append(b, s[start:]...)
 	return append(b, '"')
+}
+
+// countPlainBytes returns the length of the ASCII text at the start of s that needs no escape in JSON. It is not inlined,
+// so that its loop keeps its variables in registers.
+//
+//go:noinline
+func countPlainBytes(s string) int {
+	for i := range len(s) {
+		if c := s[i]; c-' ' >= utf8.RuneSelf-' ' || c == '"' || c == '\\' {
+			return i
+		}
+	}
+	return len(s)
 }
 
 func hexByte(c byte) string {

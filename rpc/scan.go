@@ -137,6 +137,12 @@ func (s *scanner) consumeMarkup() (bool, error) {
 	case s.hasPrefix("<?"):
 		_, err := s.readDelimited("<?", "?>")
 		return true, err
+	case s.hasPrefix("<!DOCTYPE"):
+		declaration, err := s.readDelimited("<!DOCTYPE", ">")
+		if err != nil || !bytes.ContainsRune(declaration, '[') { // Without a bracket, it defines no entities.
+			return true, err
+		}
+		fallthrough
 	case s.hasPrefix("<!"):
 		return true, s.syntaxError("document type definitions are refused")
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/traditionalchinese"
 	"golang.org/x/text/encoding/unicode"
 )
 
@@ -405,6 +406,8 @@ func TestEncodings(t *testing.T) {
 		{"cp1252", "“été”", charmap.Windows1252},
 		{"Shift_JIS", "日本", japanese.ShiftJIS},
 		{"GBK", "中文", simplifiedchinese.GBK},
+		{"Big5", "中文", traditionalchinese.Big5},
+		{"UTF-16LE", "été", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)},
 		{"UTF-16", "été", unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)},
 		{"utf-16", "été", unicode.UTF16(unicode.BigEndian, unicode.UseBOM)},
 	} {

@@ -14,6 +14,10 @@ import (
 // matchTimeout limits the time of a backtracking match. After a timeout, the pattern counts as not matching.
 const matchTimeout = 100 * time.Millisecond
 
+// maxRepeatedBytes is the length of the longest pattern with counted repetitions that Go's regexp package gets. Unlike
+// regexp2, it writes them out, so its memory can grow a thousand times faster than the pattern.
+const maxRepeatedBytes = 128
+
 // A Pattern is a regular expression in Python's syntax. It is immutable and safe for concurrent use.
 //
 // Where possible, a Pattern uses Go's linear-time regexp package. It falls back to regexp2 for lookaround and
@@ -21,7 +25,7 @@ const matchTimeout = 100 * time.Millisecond
 // search times out after 100 ms.
 type Pattern struct {
 	source string
-	ascii  *regexp.Regexp // ascii is nil if Go's regexp package cannot express the pattern.
+	ascii  *regexp.Regexp // ascii is nil if Go's regexp package cannot express the pattern, or would need much memory.
 	full   *regexp2.Regexp
 }
 
@@ -40,7 +44,9 @@ func CompilePattern(source string) (*Pattern, error) {
 	full.MatchTimeout = matchTimeout
 	p := &Pattern{source: source, full: full}
 	text, _ = fromPython(source, false) // The same source was translated without an error above.
-	p.ascii, _ = regexp.Compile(text)
+	if len(source) <= maxRepeatedBytes || !strings.Contains(source, "{") {
+		p.ascii, _ = regexp.Compile(text)
+	}
 	return p, nil
 }
 

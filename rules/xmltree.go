@@ -11,6 +11,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -113,7 +114,8 @@ func parseTree(file string, data []byte) (*element, *Problem) {
 }
 
 // decodeBOM converts data with a byte order mark to UTF-8 without the mark, and reports whether it did so. It
-// also detects UTF-16 without a mark. Other data is returned unchanged.
+// returns other data unchanged. XML allows UTF-16 without a mark if the file declares UTF-16LE or UTF-16BE, and stored
+// sets may have such files.
 func decodeBOM(data []byte) (text []byte, marked bool) {
 	switch {
 	case bytes.HasPrefix(data, []byte("<\x00")):
@@ -170,8 +172,8 @@ func charsetReader(name string, input io.Reader) (io.Reader, error) {
 	if label == "us-ascii" || label == "ascii" || label == "utf-16" {
 		return input, nil
 	}
-	page := lookupCharset(strings.Replace(label, "latin-", "latin", 1))
-	if page == nil {
+	page, err := htmlindex.Get(strings.Replace(label, "latin-", "latin", 1)) // Python also accepts latin-1.
+	if err != nil {
 		return nil, fmt.Errorf("encoding %q is not supported: save the file as UTF-8 and declare that", name)
 	}
 	data, err := io.ReadAll(page.NewDecoder().Reader(input))

@@ -19,7 +19,7 @@ BUILT = SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl
 # RUN_TESTS is go test with a summary, which ends with the commands for failed and skipped tests.
 RUN_TESTS = $(GO) -C tools run ./tests
 TEST_FLAGS = -p 4 -parallel 4
-# Go 1.26's race detector can crash if two threads fire timers of one synctest bubble at once (https://go.dev/issue/78156).
+# The race detector can crash if two threads fire timers of one synctest bubble at once (https://go.dev/issue/78156).
 # The detector still finds races on one thread, because it looks for missing synchronization, not for simultaneous accesses.
 ONE_THREAD = -cpu 1
 OUTSIDE_TEST = $$($(GO) list ./... | grep -v '^github.com/supvisors/supvisors/test/')

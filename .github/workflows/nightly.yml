@@ -71,7 +71,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       # The container's user does not own the checkout, so Git would refuse to tell Go the commit.
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"

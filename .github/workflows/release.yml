@@ -18,7 +18,7 @@ jobs:
           fetch-depth: 0 # Go takes the version from the tags
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x # the newest patch release may have security fixes that the one in go.mod lacks
+          go-version: 1.27.x # the newest patch release may have security fixes that the one in go.mod lacks
           check-latest: true
 
       - run: make nightly ONLY=vulncheck

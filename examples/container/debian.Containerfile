@@ -1,5 +1,5 @@
 # A Debian image with Supvisors in place of Supervisor: docker build -t web -f examples/container/debian.Containerfile .
-FROM docker.io/library/golang:1.26 AS build
+FROM docker.io/library/golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN make build

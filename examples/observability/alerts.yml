@@ -4,8 +4,9 @@
 groups:
   - name: processes
     rules:
+      # A failure on one node is over once the cluster has run the process on another.
       - alert: SupvisorsProcessFatal
-        expr: supvisors_process_state == 200
+        expr: supvisors_process_state == 200 unless supvisors_process_superseded == 1
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.group }}:{{ $labels.name }} is FATAL on {{ $labels.instance }}'
@@ -21,7 +22,7 @@ groups:
           description: '{{ $value }} starts in a row have failed.'
 
       - alert: SupvisorsProcessRestarts
-        expr: increase(supvisors_process_restarts_total[15m]) > 3
+        expr: increase(supvisors_process_restarts_total[15m]) > 3 unless supvisors_process_superseded == 1
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.group }}:{{ $labels.name }} is restarted again and again on {{ $labels.instance }}'
@@ -65,10 +66,22 @@ groups:
       - alert: SupvisorsScheduledRunFailed
         expr: >
           supvisors_process_last_run_failed == 1 and supvisors_process_next_run_time_seconds
-          unless on (job, group) label_replace(supvisors_job_failed, "group", "$1", "application", "(.*)")
+          unless supvisors_process_superseded == 1
+          unless on (job, instance, group, name) supvisors_process_info{placement="replicas"}
         labels: {severity: warning}
         annotations:
           summary: 'The last run of {{ $labels.group }}:{{ $labels.name }} on {{ $labels.instance }} has failed or was stopped'
+
+      # This alert also finds a job that a user has paused and forgotten. Name your own daily jobs in the selector.
+      # For a job that runs on every node, remove "max by" to be alerted for each node.
+      - alert: SupvisorsJobOverdue
+        expr: >
+          time() - max by (job, application, program)
+          (supvisors_job_last_success_timestamp_seconds{program=~"daily-.*"}) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.application }}:{{ $labels.program }} has not succeeded for {{ $value | humanizeDuration }}'
+          description: supervisorctl history shows its runs, and supervisorctl status shows whether it is paused.
 
   - name: deploys
     rules:

@@ -10,6 +10,14 @@ tests:
     promql_expr_test:
       - {expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 0m, exp_samples: []}
       - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="SupvisorsProcessFatal"}', value: 1}]}
+  - name: a managed program that the cluster starts on another node after its retries
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_process_state{job="supvisors", instance="a", group="g", name="p"}', values: '0 200x20'}
+      - {series: 'supvisors_process_restarts_total{job="supvisors", instance="a", group="g", name="p"}', values: '0 5x20'}
+      - {series: 'supvisors_process_superseded{job="supvisors", instance="a", group="g", name="p"}', values: '0 1x20'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[20m])', eval_time: 20m, exp_samples: []}
   - name: a program between two attempts, whatever its state is
     interval: 1m
     input_series:
@@ -224,21 +232,33 @@ tests:
     interval: 1m
     input_series:
       - {series: 'supvisors_job_failed{job="supvisors", instance="a", application="shop", program="p"}', values: '0 1 0'}
+      - {series: 'supvisors_process_info{job="supvisors", instance="a", group="shop", name="p_0", placement="replicas"}', values: '1x2'}
       - {series: 'supvisors_process_last_run_failed{job="supvisors", instance="a", group="shop", name="p_0"}', values: '0 1 1'}
       - {series: 'supvisors_process_next_run_time_seconds{job="supvisors", instance="a", group="shop", name="p_0"}', values: '9 9 9'}
     promql_expr_test:
       - {expr: *firing, eval_time: 0m, exp_samples: []}
       - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="SupvisorsJobFailed"}', value: 1}]}
       - {expr: *firing, eval_time: 2m, exp_samples: []}
-  - name: a job without replicas that fails, and is then stopped
+  - name: a job without replicas that fails beside one with replicas, and is then stopped
     interval: 1m
     input_series:
+      - {series: 'supvisors_job_failed{job="supvisors", instance="a", application="shop", program="other"}', values: '0x2'}
+      - {series: 'supvisors_process_info{job="supvisors", instance="a", group="shop", name="p_0", placement="local"}', values: '1x2'}
       - {series: 'supvisors_process_last_run_failed{job="supvisors", instance="a", group="shop", name="p_0"}', values: '0 1 1'}
       - {series: 'supvisors_process_next_run_time_seconds{job="supvisors", instance="a", group="shop", name="p_0"}', values: '9 9 stale'}
     promql_expr_test:
       - {expr: *firing, eval_time: 0m, exp_samples: []}
       - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="SupvisorsScheduledRunFailed"}', value: 1}]}
       - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a daily job that does not succeed for more than a day, beside a weekly one
+    interval: 4m
+    input_series:
+      - {series: 'supvisors_job_last_success_timestamp_seconds{job="supvisors", instance="a", application="shop", program="daily-report"}', values: '0x420 101040x5'}
+      - {series: 'supvisors_job_last_success_timestamp_seconds{job="supvisors", instance="a", application="shop", program="weekly-report"}', values: '0x426'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 26h, exp_samples: []}
+      - {expr: *firing, eval_time: 27h, exp_samples: [{labels: '{alertname="SupvisorsJobOverdue"}', value: 1}]}
+      - {expr: *firing, eval_time: 28h10m, exp_samples: []}
   - name: a first deploy that is rolled back, and a second one later
     interval: 1m
     input_series:

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
@@ -53,9 +54,10 @@ type Deps struct {
 	// daemon was started. Upgrade returns nil once the checks have passed and the upgrade will be attempted.
 	Upgrade func(ctx context.Context, path string) error
 
-	// UnsavedRequests returns the namespecs whose last start or stop could not be written to disk, and HasUnsavedTokens
-	// reports whether a change to the tokens could not. Neither blocks.
-	UnsavedRequests  func() []string
+	// UnsavedChanges returns the lasting changes that this node could not write to disk, and HasUnsavedTokens reports
+	// whether a change to the tokens is among them. Neither blocks. StoredChanges reads the shared changes from disk.
+	UnsavedChanges   func() []ops.Change
+	StoredChanges    func() []ops.Change
 	HasUnsavedTokens func() bool
 	// StateDir is the state folder, whose free space ops.host reports. It is "" if the daemon has none.
 	StateDir string `deps:"optional"`

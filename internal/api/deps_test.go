@@ -8,6 +8,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/apitest"
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/rest"
 )
 
 func TestTableNamesAForgottenDependency(t *testing.T) {
@@ -25,10 +27,25 @@ func TestTableNamesAForgottenDependency(t *testing.T) {
 	}
 }
 
+// A method that delegates has the role read, but may change state. Browsers and proxies send a GET without being asked.
+func TestDelegatingMethodsUsePOST(t *testing.T) {
+	table := newCompleteTable(t)
+	for _, name := range table.Names() {
+		method, _ := table.Lookup(name)
+		for _, route := range rest.DescribeRoutes(method) {
+			if ops.TraitsOf(name).Delegates && !strings.HasPrefix(route, "POST ") {
+				t.Errorf("%s has the route %s", name, route)
+			}
+		}
+	}
+}
+
 func TestOnlyAStandaloneDaemonLacksMethods(t *testing.T) {
 	member, _ := apitest.NewClusterDaemon(t, func(*apitest.Cluster) {})
 	standalone := apitest.NewDaemon(t, "", nil)
-	clusterOnly := []string{"ops.run_sequence", "ops.getSequenceResult", "ops.drain", "ops.undrain", "ops.remove_node"}
+	clusterOnly := []string{
+		"ops.run_sequence", "ops.getSequenceResult", "ops.start_application", "ops.drain", "ops.undrain", "ops.remove_node",
+	}
 	for _, name := range newCompleteTable(t).Names() {
 		if _, exists := member.Table.Lookup(name); !exists {
 			t.Errorf("a node of a cluster lacks %s", name)

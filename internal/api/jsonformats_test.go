@@ -8,4 +8,5 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[Action](t, "action")
+	formattest.Check[countedLine](t, "countedline")
 }

@@ -4,18 +4,21 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/lib/logjson"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -26,11 +29,14 @@ import (
 // nodeLines reads the stream of log lines from one node.
 type nodeLines struct {
 	topology.Target
-	scan *bufio.Scanner
+	scan    *bufio.Scanner
+	decoder logjson.Decoder
 	// next is the current line. It is nil at the end of the stream, and at the separator between existing and
 	// live lines.
 	next   *output.Line
 	isDone bool
+	// count is the number of existing lines that the stream has announced, or 0. See countedLine.
+	count int
 	// began is the node's time at the start of the stream. All older lines precede the separator.
 	began string
 	// resume returns the time from which a new request should continue after the stream has ended. It returns
@@ -39,6 +45,9 @@ type nodeLines struct {
 	// close releases the stream.
 	close func()
 }
+
+// maxUncountedBytes limits the memory for the lines that are read ahead from streams that have not announced their count.
+const maxUncountedBytes = 16 << 20
 
 // A connectFunc opens the log stream of a node.
 type connectFunc func(topology.Target) (*nodeLines, error)
@@ -78,8 +87,7 @@ func (s *logStream) writeMerged(ctx context.Context, targets []topology.Target, 
 	if err := s.merge(all, q.Limit); err != nil || !s.follows {
 		return err
 	}
-	s.flushesEachLine = true
-	if err := s.out.Flush(); err != nil {
+	if err := s.beginLiveLines(); err != nil {
 		return err
 	}
 	return s.followNodes(ctx, all, s.began, connect)
@@ -156,11 +164,16 @@ func (s *logStream) openNodeLines(
 		cancel(nil)
 		body.Close()
 	}
-	n.scan = bufio.NewScanner(body)
+	n.begin(body)
+	return n, nil
+}
+
+// begin reads the first line of a stream.
+func (n *nodeLines) begin(stream io.Reader) {
+	n.scan = bufio.NewScanner(stream)
 	// JSON escapes a control character with six bytes, so the buffer must be a multiple of the line limit.
 	n.scan.Buffer(nil, 8*logfile.MaxLine)
 	n.read()
-	return n, nil
 }
 
 // requestLines asks a peer for its log lines, from its resume time on if it has one.
@@ -200,45 +213,126 @@ func (n *nodeLines) read() {
 	n.next = nil
 	n.isDone = !n.scan.Scan()
 	if !n.isDone && len(n.scan.Bytes()) > 0 {
-		var l output.Line
-		if json.Unmarshal(n.scan.Bytes(), &l) == nil {
-			n.next = &l
+		if l, err := decodeJSONLine(&n.decoder, n.scan.Bytes()); err == nil {
+			n.next = &l.Line
+			n.count = max(n.count, l.Count)
 		}
 	}
 }
 
+// existingLines is the part of a node's stream before its live lines.
+type existingLines struct {
+	*nodeLines
+	// ahead holds the lines that precede nodeLines.next.
+	ahead []*output.Line
+	// spool is nil, or the file from which nodeLines now reads.
+	spool *os.File
+}
+
+// peek returns the next line, or nil at the end.
+func (e *existingLines) peek() *output.Line {
+	if len(e.ahead) > 0 {
+		return e.ahead[0]
+	}
+	return e.next
+}
+
+func (e *existingLines) advance() {
+	if len(e.ahead) > 0 {
+		e.ahead = e.ahead[1:]
+	} else {
+		e.read()
+	}
+}
+
+// countLines returns the number of lines, without notices. A resumed stream and a node of the previous release announce
+// no count, so their lines are read ahead, into a file once they need more than budget bytes.
+func (e *existingLines) countLines(budget int) (count int, err error) {
+	if e.count > 0 {
+		return e.count, nil
+	}
+	for e.next != nil && budget > 0 {
+		if !e.next.IsNotice() {
+			count++
+		}
+		budget -= resultSize(e.next)
+		e.ahead = append(e.ahead, e.next)
+		e.read()
+	}
+	if e.next == nil {
+		return count, nil
+	}
+	spooled, err := e.spoolRest()
+	return count + spooled, err
+}
+
+// spoolRest moves the remaining lines to a temporary file, and returns their number. After an error they are skipped.
+func (e *existingLines) spoolRest() (count int, err error) {
+	if e.spool, err = os.CreateTemp("", "supvisors-logs-"); err == nil {
+		err = os.Remove(e.spool.Name())
+	}
+	w := bufio.NewWriter(e.spool)
+	for ; e.next != nil; e.read() {
+		if !e.next.IsNotice() {
+			count++
+		}
+		if err == nil {
+			_, err = fmt.Fprintf(w, "%s\n", e.scan.Bytes())
+		}
+	}
+	if err = cmp.Or(err, w.Flush()); err != nil {
+		return 0, err
+	}
+	e.nodeLines = &nodeLines{Target: e.Target}
+	e.begin(io.NewSectionReader(e.spool, 0, math.MaxInt64))
+	return count, nil
+}
+
 // merge writes the existing lines of all nodes, oldest first. If limit is not negative, it writes only the
-// newest limit lines in total.
+// newest limit lines in total. Notices do not count toward the limit.
 func (s *logStream) merge(all []*nodeLines, limit int) error {
-	var newest []output.Line
+	streams, total := make([]*existingLines, len(all)), 0
+	for i, n := range all {
+		streams[i] = &existingLines{nodeLines: n}
+		if limit < 0 {
+			continue
+		}
+		count, failure := streams[i].countLines(maxUncountedBytes / len(all))
+		if spool := streams[i].spool; spool != nil {
+			defer spool.Close()
+		}
+		if err := s.reportUnread(n.Name, failure); err != nil {
+			return err
+		}
+		total += count
+	}
+	if err := s.reportBroken(all); err != nil {
+		return err
+	}
+	surplus := total - max(limit, 0)
 	for {
-		var first *nodeLines
-		for _, n := range all {
-			if n.next != nil && (first == nil || n.next.Time < first.next.Time) {
-				first = n
+		var first *existingLines
+		for _, e := range streams {
+			if e.peek() != nil && (first == nil || e.peek().Time < first.peek().Time) {
+				first = e
 			}
 		}
 		if first == nil {
-			break
+			return s.reportBroken(all)
 		}
-		// Notices from the daemon have no process name and do not count toward the limit.
-		if limit < 0 || first.next.Name == "" {
-			if err := s.write(first.next); err != nil {
-				return err
-			}
-		} else {
-			newest = append(newest, *first.next)
-		}
-		first.read()
-	}
-	for _, n := range all {
-		if err := s.reportUnread(n.Name, n.scan.Err()); err != nil {
+		if line := first.peek(); surplus > 0 && !line.IsNotice() {
+			surplus--
+		} else if err := s.write(line); err != nil {
 			return err
 		}
+		first.advance()
 	}
-	newest = newest[max(0, len(newest)-max(limit, 0)):]
-	for i := range newest {
-		if err := s.write(&newest[i]); err != nil {
+}
+
+// reportBroken writes a notice for each stream that has ended with an error.
+func (s *logStream) reportBroken(all []*nodeLines) error {
+	for _, n := range all {
+		if err := s.reportUnread(n.Name, n.scan.Err()); err != nil {
 			return err
 		}
 	}

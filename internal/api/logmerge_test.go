@@ -2,10 +2,12 @@ package api_test
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -34,6 +36,55 @@ func TestLogStreamNamesUnreadNodes(t *testing.T) {
 		api.Logs(d.Table, d.Deps).ServeHTTP(response, httptest.NewRequest("GET", api.LogsPath+"?nodes=all&n=1", nil))
 		if got := response.Body.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// The stream of a peer with a count is cut by that count, and a stream without one by the lines that were read ahead.
+func TestLogStreamKeepsNewestLines(t *testing.T) {
+	d, w, _ := apitest.NewScriptedDaemon(t)
+	for _, c := range []struct{ count, want string }{
+		{"", "n2 two | 3\nn2 two | 4\n"},
+		{`,"count":4`, "n2 two | 3\nn2 two | 4\n"},
+		{`,"count":5`, "n2 two | 4\n"},
+	} {
+		const line = `{"time":"t","node":"n2","name":"two","text":"%d"%s}` + "\n"
+		body := fmt.Sprintf(line+line+line+line, 1, c.count, 2, "", 3, "", 4, "")
+		w.Lines = []*http.Response{{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body))}}
+		response := httptest.NewRecorder()
+		api.Logs(d.Table, d.Deps).ServeHTTP(response, httptest.NewRequest("GET", api.LogsPath+"?nodes=n2&n=2", nil))
+		if got := response.Body.String(); got != c.want {
+			t.Errorf("with %q: got %q, want %q", c.count, got, c.want)
+		}
+	}
+}
+
+func TestLogStreamCountsMoreLinesThanItHolds(t *testing.T) {
+	d, w, _ := apitest.NewScriptedDaemon(t)
+	filler := `{"time":"t","node":"n2","name":"two","text":"` + strings.Repeat("x", 16<<10) + `"}` + "\n"
+	body := strings.Repeat(filler, 1100) + `{"time":"t","node":"n2","name":"two","text":"last"}` + "\n"
+	readNewest := func() string {
+		w.Lines = []*http.Response{{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body))}}
+		response := httptest.NewRecorder()
+		api.Logs(d.Table, d.Deps).ServeHTTP(response, httptest.NewRequest("GET", api.LogsPath+"?nodes=n2&n=1", nil))
+		return response.Body.String()
+	}
+	if got, want := readNewest(), "n2 two | last\n"; got != want {
+		t.Errorf("got %d lines that begin with %.40q, want %q", strings.Count(got, "\n"), got, want)
+	}
+	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "absent"))
+	if got := readNewest(); !strings.HasPrefix(got, "n2 | (its logs cannot be read: ") {
+		t.Errorf("without a temporary folder: got %.80q", got)
+	}
+}
+
+func TestLogsMethodFailsIfNodeIsBusy(t *testing.T) {
+	d, w, _ := apitest.NewScriptedDaemon(t)
+	w.Calls = func(string, []any) (any, error) { return nil, rpc.NewFault(rpc.Busy) }
+	for _, method := range []string{"ops.logs", "ops.history"} {
+		_, err := d.Table.Call(t.Context(), method, []any{rpc.Map{{Name: "nodes", Value: "all"}}})
+		if err == nil || rpc.AsFault(err).Code != rpc.Busy {
+			t.Errorf("%s: got %v, want BUSY", method, err)
 		}
 	}
 }

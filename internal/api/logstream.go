@@ -3,6 +3,7 @@ package api
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -35,11 +36,8 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 	o := newOperations(deps)
 	o.table = table
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s := &logStream{
-			operations: o,
-			out:        bufio.NewWriterSize(flushingWriter{w: w}, 64<<10),
-			peer:       r.URL.Path == PeerLogsPath,
-		}
+		s := &logStream{operations: o, response: w, peer: r.URL.Path == PeerLogsPath}
+		s.out = bufio.NewWriterSize(flushingWriter{w: w, isPeer: s.peer}, 64<<10)
 		query, err := s.readQuery(w, r)
 		if err == nil {
 			err = s.parseStreamOptions(query)
@@ -96,13 +94,28 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 }
 
 // flushingWriter flushes the HTTP response after every write.
-type flushingWriter struct{ w http.ResponseWriter }
+type flushingWriter struct {
+	w http.ResponseWriter
+	// isPeer turns the timeout of writes off. A peer pauses for as long as it passes on the older lines of other nodes.
+	isPeer bool
+}
 
-func (f flushingWriter) Write(p []byte) (int, error) { return len(p), rpc.Write(f.w, p) }
+func (f flushingWriter) Write(p []byte) (int, error) {
+	if !f.isPeer {
+		return len(p), rpc.Write(f.w, p)
+	}
+	n, err := f.w.Write(p)
+	if err != nil {
+		return n, err
+	}
+	return n, http.NewResponseController(f.w).Flush()
+}
 
 // logStream holds the state of one streamed log response.
 type logStream struct {
 	*operations
+	// response is nil for the local part of a merged stream.
+	response http.ResponseWriter
 	// rejection is the FORBIDDEN fault of a node that rejected the caller. It becomes the response if no other
 	// node sends a log stream.
 	rejection atomic.Pointer[rpc.Fault]
@@ -116,11 +129,14 @@ type logStream struct {
 	began     string
 	positions logPositions
 
-	// mu guards out while several goroutines forward live lines from different nodes.
-	mu  sync.Mutex
-	out *bufio.Writer
+	// mu guards out and encoder while several goroutines forward live lines from different nodes.
+	mu      sync.Mutex
+	out     *bufio.Writer
+	encoder lineEncoder
 	// flushesEachLine is true once the existing lines were sent and the stream follows new output.
 	flushesEachLine bool
+	// unsentCount is the Count that the next line to a peer carries, or 0.
+	unsentCount int
 }
 
 // timestampAfter returns the log timestamp that is one microsecond later than t.
@@ -215,6 +231,9 @@ func (s *logStream) initialNodes() []any {
 
 // writeLocal writes the log lines of the local node.
 func (s *logStream) writeLocal(ctx context.Context, q output.Query) error {
+	if s.peer {
+		q.OnCount = func(count int) { s.unsentCount = count }
+	}
 	if !s.follows {
 		return s.logs(ctx).Each(ctx, q, s.write)
 	}
@@ -223,9 +242,18 @@ func (s *logStream) writeLocal(ctx context.Context, q output.Query) error {
 			// An empty line separates existing from live lines. A write error is reported by the Flush below.
 			s.out.WriteByte('\n')
 		}
-		s.flushesEachLine = true
-		return s.out.Flush()
+		return s.beginLiveLines()
 	})
+}
+
+// beginLiveLines sends the existing lines of a followed stream. It sends the head of the response even if there are
+// none, which tells the client that the search is over.
+func (s *logStream) beginLiveLines() error {
+	s.flushesEachLine = true
+	if err := s.out.Flush(); err != nil || s.response == nil {
+		return err
+	}
+	return rpc.Write(s.response, nil)
 }
 
 func (s *logStream) write(l *output.Line) error {
@@ -235,12 +263,16 @@ func (s *logStream) write(l *output.Line) error {
 	if !isNew {
 		return nil
 	}
-	var line []byte
-	if s.json {
-		// Encoding a log line as JSON cannot fail.
-		line, _ = rpc.AppendJSON(nil, l)
-	} else {
-		line = []byte(strings.TrimSpace(l.Node+" "+l.Name) + " | " + l.Text)
+	line := s.out.AvailableBuffer()
+	switch {
+	case s.unsentCount > 0:
+		line, _ = json.Marshal(countedLine{Line: *l, Count: s.unsentCount}) // Encoding a line cannot fail.
+		s.unsentCount = 0
+	case s.json:
+		line = s.encoder.append(line, l)
+	default:
+		line = append(line, strings.TrimSpace(l.Node+" "+l.Name)+" | "...)
+		line = append(line, l.Text...)
 	}
 	_, err := s.out.Write(append(line, '\n'))
 	if err == nil && s.flushesEachLine {

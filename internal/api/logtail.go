@@ -57,6 +57,11 @@ func LogTail(deps Deps) http.Handler {
 			http.Error(w, rpc.AsFault(faults.OutOfScope(name)).Text, http.StatusForbidden)
 			return
 		}
+		if err := deps.logAccess().AuthorizeRawRead(r.Context(), ns, c); err != nil {
+			w.Header().Set(rpc.ReasonHeader, rpc.AsFault(err).Text)
+			http.Error(w, rpc.AsFault(err).Text, http.StatusForbidden)
+			return
+		}
 		path, err := deps.Supervisor.LogPath(ns, c)
 		serveTail(w, r, path, deps.tailBytes(), err)
 	})

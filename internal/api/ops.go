@@ -179,7 +179,11 @@ func newOperations(deps Deps) *operations {
 		secretReadSlot:  make(chan struct{}, 1),
 		authorizeOnPeer: deps.AuthorizeOnPeer,
 		catchUp:         deps.CatchUp,
-		unsaved:         unsavedChanges{requests: deps.UnsavedRequests, hasTokens: deps.HasUnsavedTokens},
+		unsaved: unsavedChanges{
+			list:      deps.UnsavedChanges,
+			stored:    deps.StoredChanges,
+			hasTokens: deps.HasUnsavedTokens,
+		},
 	}
 	o.nodes = &topology.Router{
 		Topology:  newTopology(deps),

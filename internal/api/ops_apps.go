@@ -109,7 +109,7 @@ func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error
 }
 
 // listApps describes the named applications. If names is empty, it describes all replicas that the caller may see, and
-// no managed process.
+// lists no managed process. The health of an application is the same either way.
 func listApps(view *cluster.View, list doctor.List, client caller.Caller, names []string) ([]ops.App, error) {
 	isNamed := len(names) > 0
 	if !isNamed {
@@ -119,13 +119,15 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 	}
 	apps := []ops.App{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		members := doctor.Members{Programs: view.ProgramsOf(name)}
+		members := doctor.Members{Programs: view.ProgramsOf(name), Managed: listing.VisibleManaged(view, client, name)}
+		seesAll := len(members.Managed) > 0 && client.MayAccessAll(name)
+		members.HasMajorFailure = seesAll && view.Application(name).Major
+		app := newApp(name, members, list, client)
 		if isNamed {
-			members.Managed = listing.VisibleManaged(view, client, name)
-			seesAll := len(members.Managed) > 0 && client.MayAccessAll(name)
-			members.HasMajorFailure = seesAll && view.Application(name).Major
+			for _, p := range members.Managed {
+				app.Programs = append(app.Programs, newManagedProgram(view, p, list))
+			}
 		}
-		app := newApp(name, members, view, list, client)
 		switch {
 		case len(app.Programs) > 0:
 			apps = append(apps, app)
@@ -158,9 +160,9 @@ func visibleApplications(view *cluster.View, client caller.Caller) (names []stri
 	return names
 }
 
-// newApp describes an application by the replicas that the caller may see, and by the given managed processes. Each of
-// these processes becomes a program of its own.
-func newApp(name string, members doctor.Members, view *cluster.View, list doctor.List, client caller.Caller) ops.App {
+// newApp describes an application by the replicas that the caller may see. The managed processes among the members
+// count only towards its health.
+func newApp(name string, members doctor.Members, list doctor.List, client caller.Caller) ops.App {
 	app := ops.App{Name: name, Unknown: list.Unknown}
 	var visible []*cluster.ProgramView
 	for _, p := range members.Programs {
@@ -182,9 +184,6 @@ func newApp(name string, members doctor.Members, view *cluster.View, list doctor
 		visible = append(visible, &reduced)
 		program.Health, program.Problem = list.Health(&reduced)
 		app.Programs = append(app.Programs, program)
-	}
-	for _, p := range members.Managed {
-		app.Programs = append(app.Programs, newManagedProgram(view, p, list))
 	}
 	problems := list.OfApp(name)
 	members.Programs = visible

@@ -3,13 +3,19 @@ package api
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -23,11 +29,14 @@ const (
 	progressTimeout = 5 * time.Second
 )
 
-// NewRunner returns the daemon's runner of starts, stops and restarts. call makes one RPC call, on this node if nick is
-// empty.
-func NewRunner(call func(ctx context.Context, nick, method string, args []any) (any, error)) control.Runner {
-	return control.Runner{
-		BeginRestart: supervisor.ForRestart,
+// NewRunner returns the daemon's runner of starts, stops and restarts. view returns the current view of the node's
+// scheduler. call makes one RPC call, on this node if nick is empty. If sup is nil, the runner ignores dependencies.
+func NewRunner(
+	sup *supervisor.Supervisor, view func() *cluster.View,
+	call func(ctx context.Context, nick, method string, args []any) (any, error),
+) control.Runner {
+	runner := control.Runner{
+		BeginRestart: BeginRestart,
 		Call: func(ctx context.Context, nick, method string, out any, args ...any) error {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
@@ -47,6 +56,48 @@ func NewRunner(call func(ctx context.Context, nick, method string, args []any) (
 			return rpc.Assign(out, value)
 		},
 	}
+	if sup != nil {
+		runner.FindWaitingStart = sup.FindWaitingStart
+		runner.ListUses = func() ([]dependency.Use, string) { return listUses(sup, view()) }
+	}
+	return runner
+}
+
+// listUses implements control.Runner.ListUses. A single node asks its process manager, because the view of a standalone
+// daemon has only the replicas.
+func listUses(sup *supervisor.Supervisor, v *cluster.View) (uses []dependency.Use, server string) {
+	if v != nil && v.Self != nil {
+		server = v.Self.Nick
+		if len(v.Instances) > 1 {
+			return v.ListUses(), server
+		}
+	}
+	var specs []*process.Spec
+	var runs []dependency.Run
+	for _, p := range sup.Processes() {
+		if p.Info.PID != 0 {
+			specs = append(specs, p.Spec)
+			runs = append(runs, dependency.Run{Node: server, Process: p.Spec.Namespec(), PID: p.Info.PID})
+		}
+	}
+	graph := dependency.New(specs)
+	for i, run := range runs {
+		for _, e := range graph.Dependencies(i) {
+			uses = append(uses, dependency.Use{Dependent: run, Dependency: runs[e.To]})
+		}
+	}
+	return uses, server
+}
+
+// newRunner returns a runner that calls the methods of this daemon.
+func (o *operations) newRunner() control.Runner {
+	return NewRunner(o.sup, func() *cluster.View { return o.scheduler.View() }, (&controlService{daemon: o}).call)
+}
+
+// BeginRestart returns the context for the RPC calls of one restart. See supervisor.ForRestart.
+func BeginRestart(ctx context.Context) (_ context.Context, done func()) {
+	cmd, done := supervisor.ForRestart(ctx, carrier.Command(ctx))
+	return carrier.With(ctx, cmd), done
 }
 
 // controlService has the RPC methods of package control.
@@ -62,7 +113,7 @@ func controlMethods(o *operations) []rpc.Method {
 		s.method(ops.Stop, "Stop processes wherever they run, as supervisorctl does."),
 		s.method(ops.Restart, "Restart processes wherever they run. A program or an app restarts replica by replica.",
 			rpc.Param{Name: "rolling", Kind: rpc.Boolean, Doc: "one process at a time, until the first failure"},
-			param.ForceSpare),
+			param.Soak, param.ForceSpare),
 		{
 			Name:   ops.ProgressMethod,
 			Doc:    "Wait briefly for the next events of a start, stop or restart that is still running.",
@@ -105,17 +156,32 @@ func (s *controlService) method(verb ops.Verb, doc string, more ...rpc.Param) rp
 			if err != nil {
 				return nil, err
 			}
-			runner := NewRunner(s.call)
-			runner.FindWaitingStart = s.daemon.sup.FindWaitingStart
-			runner.ListsLastingStops = true
-			runner.WarnsOfUnsaved = true
+			runner := s.daemon.newRunner()
+			runner.FailsIfUnsaved = true
 			if request.ID != "" {
 				var end func()
 				runner.Observe, end = s.progress.Track(request.ID)
 				defer end()
 			}
+			if verb == ops.Stop && rpc.Permit(ctx, rpc.Act) == nil {
+				s.announceSpreadStops(request)
+			}
 			return runner.Complete(ctx, verb, request)
 		},
+	}
+}
+
+// announceSpreadStops notifies the cluster of each "group:*" that is stopped on all nodes, because such a stop may be the
+// beginning of an update.
+func (s *controlService) announceSpreadStops(r ops.Request) {
+	if r.IsLocal || len(r.Nodes) > 0 {
+		return
+	}
+	for _, word := range r.Names {
+		wasTyped := len(r.Typed) == 0 || slices.Contains(r.Typed, word)
+		if group, isGroup := strings.CutSuffix(word, ":*"); isGroup && wasTyped {
+			s.daemon.sup.AnnounceSpreadStop(group)
+		}
 	}
 }
 

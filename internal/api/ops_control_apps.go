@@ -27,7 +27,7 @@ func withAppOperation(o *operations, m rpc.Method, next handlerFunc) handlerFunc
 	if !takesApps {
 		return next
 	}
-	runner := NewRunner((&controlService{daemon: o}).call)
+	runner := o.newRunner()
 	return func(ctx context.Context, a rpc.Args) (any, error) {
 		name, view := cmp.Or(stringArg(&m, a, "name"), stringArg(&m, a, param.Namespec.Name)), o.scheduler.View()
 		isApp := view.NamesApp(name) && len(listReplicatedPrograms(view, caller.From(ctx), []string{name})) > 0

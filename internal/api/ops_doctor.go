@@ -16,11 +16,6 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// concernsCluster reports whether any node could have found p. Older releases send only the check.
-func concernsCluster(p ops.Problem) bool {
-	return p.IsClusterWide || doctor.IsClusterWide(doctor.Check(p.Check))
-}
-
 func problemRank(p ops.Problem) int {
 	return doctor.Rank(doctor.Severity(p.Severity), doctor.Check(p.Check))
 }
@@ -83,10 +78,13 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 		}
 	}
 	for _, problems := range unlisted {
-		found = append(found, slices.DeleteFunc(problems, func(p ops.Problem) bool { return repeatsProblem(p, found) })...)
+		isKnown := func(p ops.Problem) bool {
+			return slices.ContainsFunc(found, func(other ops.Problem) bool { return other.Key == p.Key })
+		}
+		found = append(found, slices.DeleteFunc(problems, isKnown)...)
 	}
 	for i, p := range found {
-		if isMerged && p.Node != self && !concernsCluster(p) {
+		if isMerged && p.Node != self && !p.IsClusterWide {
 			found[i].Problem = "on " + p.Node + ", " + p.Problem
 		}
 	}
@@ -117,8 +115,8 @@ func describeUnanswered(v *cluster.View, targets []topology.Target, errs []error
 	return found
 }
 
-// unlistedProblems returns the problems of a node that the list may lack, for example because the node runs an older
-// release. It fails if the node does not admit the caller, on whose behalf the list was not collected.
+// unlistedProblems returns the problems of a node that the list may lack, for example because its report has not
+// arrived. It fails if the node does not admit the caller, on whose behalf the list was not collected.
 func (o *operations) unlistedProblems(
 	ctx context.Context, t topology.Target, list doctor.List,
 ) (found []ops.Problem, err error) {
@@ -140,16 +138,4 @@ func (o *operations) unlistedProblems(
 		err = rpc.Assign(&found, value)
 	}
 	return found, err
-}
-
-// repeatsProblem reports whether p, which another node has sent, is one of the known problems. Older releases send no key.
-func repeatsProblem(p ops.Problem, known []ops.Problem) bool {
-	return slices.ContainsFunc(known, func(other ops.Problem) bool {
-		if p.Key != "" {
-			return p.Key == other.Key
-		}
-		isSame := p.Check == other.Check && p.Name == other.Name && p.Severity == other.Severity
-		isCovered := concernsCluster(other) && slices.Contains(other.Processes, p.Name)
-		return concernsCluster(p) && (isSame || isCovered)
-	})
 }

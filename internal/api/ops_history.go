@@ -101,7 +101,7 @@ func (o *operations) historyMethod() rpc.Method {
 				Kind: rpc.Int,
 				Doc:  "how many of the newest records to return; 0 means 100, or all with since or until",
 			},
-			rpc.Param{Name: "by", Kind: rpc.String, Doc: "return only the actions of this user"},
+			rpc.Param{Name: "by", Kind: rpc.String, Doc: "return only the actions of this user or token"},
 			rpc.Param{Name: "after", Kind: rpc.Int, Doc: "return only records after the record with this number"},
 			rpc.Param{
 				Name: "wait",
@@ -138,7 +138,7 @@ func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Re
 		Since: since,
 		Until: until,
 		Filter: func(r *history.Record) bool {
-			return (by == "" || r.User == by) && (len(names) == 0 || names.Has(r.Name)) &&
+			return (by == "" || caller.HasName(r.User, by)) && (len(names) == 0 || names.Has(r.Name)) &&
 				(client.Programs == "" || r.Name != "" && client.MayAccess(r.Name))
 		},
 	}

@@ -7,8 +7,10 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/clusterjobs"
 	"github.com/supvisors/supvisors/internal/api/faults"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // JobName identifies a scheduled job in the result of ops.getJobs.
@@ -17,6 +19,9 @@ type JobName struct {
 	Name  string `xmlrpc:"name"`
 	// IsStoppedByAll is true if "stop all" on this node keeps the job paused.
 	IsStoppedByAll bool `xmlrpc:"stopped_by_all,omitempty"`
+	// IsPaused is true if the schedule is paused on this node. For a job that only other nodes have, or that one node
+	// runs for all, it is true if the schedule is active on no node.
+	IsPaused bool `xmlrpc:"paused,omitempty"`
 }
 
 func (j JobName) namespec() process.Namespec {
@@ -54,10 +59,10 @@ func (o *operations) jobMethods() []rpc.Method {
 func (o *operations) listJobs() []JobName {
 	jobs := []JobName{}
 	isListed := map[process.Namespec]bool{}
-	paused := o.sup.StoppedByAll()
 	add := func(ns process.Namespec, isJob bool) {
 		if isJob && !isListed[ns] {
-			jobs = append(jobs, JobName{Group: ns.Group, Name: ns.Process, IsStoppedByAll: slices.Contains(paused, ns)})
+			job := JobName{Group: ns.Group, Name: ns.Process, IsStoppedByAll: o.sup.IsPausedByAll(ns), IsPaused: o.isPaused(ns)}
+			jobs = append(jobs, job)
 			isListed[ns] = true
 		}
 	}
@@ -72,13 +77,27 @@ func (o *operations) listJobs() []JobName {
 	return jobs
 }
 
+// isPaused returns JobName.IsPaused.
+func (o *operations) isPaused(job process.Namespec) bool {
+	view := o.nodes.View()
+	local, err := o.sup.Process(job)
+	p := view.Process(job)
+	switch {
+	case p == nil: // The view of a standalone daemon lacks the job.
+		return err == nil && !local.Info.Disabled && local.Info.PlannedRun().IsZero()
+	case err != nil, p.Rules.Partition == rules.Quorum:
+		return view.IsPaused(p)
+	}
+	return slices.Contains(view.PausedNodes(p), view.Self.Identifier)
+}
+
 func (o *operations) resumeJob(ctx context.Context, a rpc.Args) (any, error) {
 	name := a.String(0)
 	ns := process.ParseNamespec(a.String(0))
 	if a.Bool(1) && o.nodes.View().Process(ns) != nil {
 		return "schedule resumed", clusterjobs.ResumeEverywhere(ctx, o.sup, o.cluster, o.nodes.View().Process(ns))
 	}
-	info, err := o.sup.ResumeJob(ctx, ns)
+	info, err := o.sup.ResumeJob(ctx, carrier.Command(ctx), ns)
 	return describeResumed(&info), faults.WithSubject(name, err)
 }
 

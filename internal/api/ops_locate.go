@@ -47,7 +47,6 @@ func (o *operations) locateMethod() rpc.Method {
 						location.IsDesired = p.Desired && acceptsSequences
 						location.IsInterrupted = location.IsDesired && (hasPendingStart[p.Namespec] || isInterrupted(p))
 						location.IsStoppedByUser = p.StoppedByUser
-						location.Unreached = listUnreachedNodes(view, p)
 						location.NoMajority = o.explainMissingMajority(p)
 						locations = append(locations, location)
 					}
@@ -94,6 +93,9 @@ func addStartRules(l *ops.ProcessLocation, view *cluster.View, p *cluster.Proces
 	l.IsManualTask = view.SkipsTask(p.Namespec)
 	l.StartsWithApplication = !l.IsManualTask && !view.Application(l.Group).KeepsForUsers(p)
 	l.IsJob = p.RunsOnSchedule()
+	l.IsStep = p.IsStep()
+	l.IsRequiredStep = l.IsStep && p.Rules.Required
+	l.StepScope = p.Rules.Scope.String()
 	isOnCall := (l.IsJob || !l.StartsWithApplication) && p.Shown == process.Stopped && !p.Desired
 	l.IsAtRest = isOnCall || p.HasFinished()
 	if l.IsJob {
@@ -146,20 +148,6 @@ func listPendingStarts(view *cluster.View) map[process.Namespec]bool {
 // isInterrupted reports whether a process that should run is stopping, or is down without a failure of its own.
 func isInterrupted(p *cluster.ProcessView) bool {
 	return p.State == process.Stopping || p.IsStranded()
-}
-
-// listUnreachedNodes returns the nicks of the nodes that were lost while they ran a process. A node that was shut down
-// has stopped its processes, even if it counts as lost because it has not come back.
-func listUnreachedNodes(view *cluster.View, p *cluster.ProcessView) (nicks []string) {
-	for _, at := range p.Infos {
-		if at.Info.SpawnErrKind != process.SpawnErrNodeLost {
-			continue
-		}
-		if node := view.Instance(at.Identifier); node != nil && node.DownReason.IsUnplanned() && !view.IsHidden(node) {
-			nicks = append(nicks, cmp.Or(node.Nick, node.Identifier))
-		}
-	}
-	return nicks
 }
 
 // explainMissingMajority returns the value of [ops.ProcessLocation.NoMajority].

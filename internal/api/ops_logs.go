@@ -6,12 +6,12 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -21,6 +21,8 @@ const (
 	defaultLines = 100
 	// maxLogBytes limits the size of the result of ops.logs.
 	maxLogBytes = 32 << 20
+	// maxUnreservedLogBytes is the size up to which that result needs no reservation of memory.
+	maxUnreservedLogBytes = 512 << 10
 )
 
 func (o *operations) logsMethod() rpc.Method {
@@ -46,27 +48,50 @@ func (o *operations) logsMethod() rpc.Method {
 				return nil, err
 			}
 			q.Hider = hiderFrom(ctx)
-			lines, size := []output.Line{}, 0
-			logs := o.logs(ctx)
+			notices, logs := []output.Line{}, o.logs(ctx)
 			if caller.From(ctx).API == caller.MCP {
-				lines = append(lines, o.withholdUndeployed(logs, q)...)
+				notices = append(notices, o.withholdUndeployed(logs, q)...)
 			}
-			err = logs.Each(ctx, q, func(l *output.Line) error {
-				size += len(l.Text) + 200
-				if size > maxLogBytes {
-					return rpc.NewFault(rpc.Failed,
-						"the selected lines exceed "+strconv.Itoa(maxLogBytes>>20)+
-							" MiB: use GET /ops/logs, which streams them")
-				}
-				l.Text = q.Hider.Hide(l.Text) // In the output of a program, a secret is masked even if it equals a name.
-				lines = append(lines, *l)
-				return nil
-			})
-			return lines, err
+			lines, err := o.collectLines(ctx, logs, q)
+			return append(notices, lines...), err
 		},
 	}
 	return o.withFormerNames(o.withNodeResponses(m, mergeLines))
 }
+
+// collectLines returns the lines that q selects. It first only measures a large result, and reads it again once the
+// memory is reserved.
+func (o *operations) collectLines(ctx context.Context, logs *output.Logs, q output.Query) ([]output.Line, error) {
+	lines, size, err := readLines(ctx, logs, q, maxUnreservedLogBytes)
+	if err != nil || size <= maxUnreservedLogBytes {
+		return lines, err
+	}
+	if err := o.table.ReserveResult(ctx, int64(size)); err != nil {
+		return nil, err
+	}
+	lines, _, err = readLines(ctx, logs, q, maxLogBytes)
+	return lines, err
+}
+
+// readLines returns the size of the lines that q selects, and those of them that fit into keep bytes.
+func readLines(ctx context.Context, logs *output.Logs, q output.Query, keep int) (lines []output.Line, size int, err error) {
+	err = logs.Each(ctx, q, func(l *output.Line) error {
+		size += resultSize(l)
+		if size > maxLogBytes {
+			return rpc.NewFault(rpc.Failed,
+				"the selected lines exceed "+strconv.Itoa(maxLogBytes>>20)+" MiB: use GET /ops/logs, which streams them")
+		}
+		if size <= keep {
+			l.Text = q.Hider.Hide(l.Text) // In the output of a program, a secret is masked even if it equals a name.
+			lines = append(lines, *l)
+		}
+		return nil
+	})
+	return lines, size, err
+}
+
+// resultSize estimates the bytes that a line takes in a result.
+func resultSize(l *output.Line) int { return len(l.Text) + 200 }
 
 // mergeLines sorts the log lines of several nodes by time, and applies the option n. It adds a notice for each node that
 // could not be read.
@@ -91,24 +116,20 @@ func mergeLines(list []rpc.Map, failures []ops.NodeAnswer, a rpc.Args) []rpc.Map
 
 // unreadNodeLine returns the notice for a node whose logs are missing or incomplete.
 func unreadNodeLine(nick, reason string) output.Line {
-	return output.Line{Node: nick, Text: ops.UnreadNodePrefix + reason + ")"}
+	return output.Line{Node: nick, Text: "(its logs cannot be read: " + reason + ")", Unread: reason}
 }
 
 // isUnreadNodeLine reports whether an element of a result is a notice from unreadNodeLine.
 func isUnreadNodeLine(item any) bool {
 	line, ok := item.(output.Line)
-	return ok && line.Name == "" && strings.HasPrefix(line.Text, ops.UnreadNodePrefix)
+	return ok && (line.Unread != "" || ops.UnreadReasonOf07(line.Name, line.Text) != "")
 }
 
 // logs returns the logs of this node's processes and former replicas that the caller of ctx may access.
 func (o *operations) logs(ctx context.Context) *output.Logs {
-	var sources []output.Source
-	for _, p := range o.sup.Processes() {
-		sources = append(sources, output.SourcesOf(&p.Info, p.Spec)...)
-	}
-	client := caller.From(ctx)
-	sources = slices.DeleteFunc(o.catalog.AppendFormer(sources), func(s output.Source) bool { return !client.MayAccess(s.Name) })
-	return &output.Logs{Node: o.history.Node(), Marks: o.marks, Sources: sources}
+	logs := LogAccess{Supervisor: o.sup, Catalog: o.catalog, Marks: o.marks}.logs(caller.From(ctx))
+	logs.Node = o.history.Node()
+	return logs
 }
 
 // logQuery converts the options of ops.logs to a query.
@@ -124,7 +145,7 @@ func (o *operations) logQuery(a rpc.Args) (q output.Query, err error) {
 	}
 	text := param.Option[string](a, "grep")
 	if text != "" {
-		q.Grep, err = regexp.Compile(text)
+		q.Grep, err = compileGrep(text)
 		if err != nil {
 			return q, rpc.NewFault(rpc.IncorrectParameters, "grep: "+err.Error())
 		}
@@ -143,6 +164,17 @@ func (o *operations) logQuery(a rpc.Args) (q output.Query, err error) {
 		q.Limit = defaultLines
 	}
 	return q, nil
+}
+
+func compileGrep(text string) (*pattern.Matcher, error) {
+	if err := pattern.CheckRegexpSize(text); err != nil {
+		return nil, err
+	}
+	re, err := regexp.Compile(text)
+	if err != nil {
+		return nil, err
+	}
+	return pattern.NewMatcher(re), nil
 }
 
 // parseLineLimit parses the option n, the number of log lines to return. given distinguishes an explicit 0 from

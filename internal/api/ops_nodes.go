@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
@@ -39,10 +40,10 @@ func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	calls := ctx
+	calls := node.WithResponseBudget(ctx, o.table)
 	if seconds := a.Int(3); seconds > 0 {
 		var cancel context.CancelFunc
-		calls, cancel = transit.WithTimeout(ctx, time.Duration(seconds)*time.Second)
+		calls, cancel = transit.WithTimeout(calls, time.Duration(seconds)*time.Second)
 		defer cancel()
 	}
 	// If the request was canceled, the partial results must not be mistaken for responses of the nodes.
@@ -71,9 +72,8 @@ func (o *operations) withNodeResponses(
 		if err != nil {
 			return nil, err
 		}
-		// An earlier release rejects a flag that it does not know, even if the flag is not set.
 		options := slices.DeleteFunc(slices.Clone(a.Struct(0)),
-			func(m rpc.Member) bool { return m.Name == nodesMember.Name || m.Value == false })
+			func(m rpc.Member) bool { return m.Name == nodesMember.Name })
 		for i, m := range options {
 			if m.Name == namesMember.Name {
 				options[i].Value = o.namesForPeers(m.Value.([]any))
@@ -82,7 +82,10 @@ func (o *operations) withNodeResponses(
 		list, hasResponse := []rpc.Map{}, false
 		var failed error
 		var failures []ops.NodeAnswer
-		for _, response := range o.nodes.CallNodes(ctx, targets, m.Name, options) {
+		for _, response := range o.nodes.CallNodes(node.WithResponseBudget(ctx, o.table), targets, m.Name, options) {
+			if response.Code == rpc.Busy { // The node works, so a result without it would mislead.
+				return nil, &rpc.Fault{Code: response.Code, Text: response.Error}
+			}
 			values, ok := response.Value.([]any)
 			if !ok {
 				failed = &rpc.Fault{Code: cmp.Or(response.Code, rpc.Failed), Text: response.Error}
@@ -110,8 +113,7 @@ func (o *operations) inCluster(name string) bool {
 }
 
 // nameForPeers converts the name of a process that exists in the cluster to an equivalent pattern. A node that
-// lacks the process then returns no match instead of a BAD_NAME fault. It also expands the name of an app, which
-// older nodes do not understand.
+// lacks the process then returns no match instead of a BAD_NAME fault. It also expands the name of an app.
 func (o *operations) nameForPeers(name string) string {
 	if o.inCluster(name) {
 		return pattern.Exact(process.ParseNamespec(name).String())

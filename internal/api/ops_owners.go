@@ -6,6 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -31,7 +32,7 @@ type Owners interface {
 	// Seize starts a process on this node without a lease.
 	Seize(context.Context, process.Namespec) error
 	// StopJobs stops the schedules of jobs with the policy QUORUM on all nodes. ResumeJobs resumes them.
-	StopJobs(context.Context, []process.Namespec) error
+	StopJobs(context.Context, intent.Command, []process.Namespec) error
 	ResumeJobs([]process.Namespec)
 }
 
@@ -40,7 +41,7 @@ func ownerMethods(owners Owners) []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "ops.owners",
-			Doc:    "List which node holds the lease of each process with the partition policy QUORUM.",
+			Doc:    "List which node holds the lease of each exclusive process.",
 			Access: rpc.Read,
 			Result: rpc.Result{
 				Kind: rpc.Array,
@@ -85,7 +86,7 @@ func ownerMethods(owners Owners) []rpc.Method {
 		},
 		{
 			Name:   "ops.seize",
-			Doc:    "Force a QUORUM process to start on this node without a majority. The process may then run twice.",
+			Doc:    "Force an exclusive process to start on this node without a majority. The process may then run twice.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{{Name: "name", Kind: rpc.String, Doc: "the name of the process"}},
 			Result: param.AlwaysTrue,

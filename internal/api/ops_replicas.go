@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -40,6 +41,8 @@ type ReplicatedProgram struct {
 	HasBareName bool `xmlrpc:"bare_name"`
 	// IsManualTask is true if a start or restart of the whole application leaves the program alone.
 	IsManualTask bool `xmlrpc:"manual_task,omitempty"`
+	// IsTask is true for every manual task, even if it has the name of its group.
+	IsTask bool `xmlrpc:"task,omitempty"`
 	// Server is the nick of the node that produced this result.
 	Server string `xmlrpc:"server"`
 	// Nodes lists the nicks of the nodes that have the program, and that the caller may use.
@@ -98,6 +101,7 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 			IsUneven:     p.IsUneven,
 			HasBareName:  view.NamesApp(p.Name.Group),
 			IsManualTask: p.IsSkippedTask(),
+			IsTask:       p.IsManualTask,
 			Server:       view.Self.Nick,
 		}
 		for _, offer := range p.Offers {
@@ -129,7 +133,7 @@ var (
 func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc string) rpc.Method {
 	members := []rpc.Param{replicaNamesMember, hereMember}
 	if verb == cluster.VerbRestart {
-		members = append(members, inTurnMember, param.ForceSpare)
+		members = append(members, inTurnMember, param.Soak, param.ForceSpare)
 	}
 	return rpc.Method{
 		Name:   name,
@@ -143,6 +147,14 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
+			var soak int
+			if verb == cluster.VerbRestart {
+				soak = param.Option[int](a, param.Soak.Name)
+			}
+			if soak < 0 || soak > ops.MaxSoakSeconds {
+				return nil, rpc.NewFault(rpc.IncorrectParameters,
+					fmt.Sprintf("soak must be between 0 and %d seconds", ops.MaxSoakSeconds))
+			}
 			askMaster := func() ([]ReplicaResult, error) { return topology.Delegate[[]ReplicaResult](ctx, o.nodes, name, a...) }
 			if !param.Option[bool](a, hereMember.Name) && o.nodes.HasHiddenNodes(ctx) {
 				return askMaster()
@@ -151,7 +163,8 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 				Verb:        verb,
 				Names:       names,
 				IsLocal:     param.Option[bool](a, hereMember.Name),
-				InTurn:      verb == cluster.VerbRestart && param.Option[bool](a, inTurnMember.Name),
+				InTurn:      verb == cluster.VerbRestart && param.Option[bool](a, inTurnMember.Name) || soak > 0,
+				Soak:        process.Seconds(soak),
 				IsForced:    verb == cluster.VerbRestart && param.Option[bool](a, param.ForceSpare.Name),
 				Wait:        true,
 				ChecksPages: true,
@@ -165,6 +178,9 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 func (o *operations) controlReplicas(
 	ctx context.Context, view *cluster.View, request cluster.ControlReplicas, askMaster func() ([]ReplicaResult, error),
 ) ([]ReplicaResult, error) {
+	if request.Verb == cluster.VerbRestart {
+		o.rollouts.ReviewSoleAccess(ctx, listWebPrograms(view, request))
+	}
 	site := o.beginSiteCheck(ctx, view, request)
 	result, err := o.scheduler.Ask(ctx, request)
 	if err != nil {

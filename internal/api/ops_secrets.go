@@ -29,11 +29,11 @@ const (
 func (o *operations) secretMethods() []rpc.Method {
 	variable := rpc.Param{Name: "variable", Kind: rpc.String, Doc: "name of the secret"}
 	value := rpc.Param{Name: "value", Kind: rpc.String, Secret: true, Doc: "up to 64 KiB, without a NUL byte"}
-	change := rpc.Result{Kind: rpc.Struct, Doc: "whether the app is deployed", Type: ops.SecretChange{}}
+	change := rpc.Result{Kind: rpc.Struct, Doc: "whether programs get the secret", Type: ops.SecretChange{}}
 	return []rpc.Method{
 		{
 			Name:   secretSetMethod,
-			Doc:    "Set a secret variable for all programs and commands of an app. It applies from their next start.",
+			Doc:    "Set a secret variable for all programs and commands of an app, or of a set's group. It applies from their next start.",
 			Access: rpc.Act,
 			Params: []rpc.Param{param.Application, variable, value},
 			Result: change,
@@ -112,7 +112,7 @@ func DescribeChangedSecret(m *rpc.Method, a rpc.Args) string {
 // changeSecret checks and stores a secret or its removal.
 func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, error) {
 	app := r.Application
-	view, isDeployed, err := o.admitSecretChange(ctx, app)
+	view, receiver, err := o.admitSecretChange(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -127,17 +127,36 @@ func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, 
 	if err != nil {
 		return nil, err
 	}
-	return ops.SecretChange{IsDeployed: isDeployed, Covered: covered}, nil
+	change := ops.SecretChange{IsDeployed: receiver != noReceiver, Covered: covered}
+	if !r.IsRemoved {
+		change.Warnings = warnOfSecretsOn07(view, receiver)
+	}
+	return change, nil
 }
 
-// admitSecretChange returns an error unless the caller may change the secrets of an app.
-func (o *operations) admitSecretChange(ctx context.Context, app string) (view *cluster.View, isDeployed bool, err error) {
-	view, err = o.viewForSecrets(ctx, app)
+// A secretReceiver says what gets the secrets of a name.
+type secretReceiver int
+
+const (
+	noReceiver secretReceiver = iota
+	appReceiver
+	setReceiver // A set defines a group of that name.
+)
+
+// admitSecretChange returns an error unless the caller may change the secrets of a name.
+func (o *operations) admitSecretChange(ctx context.Context, name string) (*cluster.View, secretReceiver, error) {
+	view, err := o.viewForSecrets(ctx, name)
 	if err != nil {
-		return nil, false, err
+		return nil, noReceiver, err
 	}
-	isDeployed = o.isAppDeployed(view, app)
-	return view, isDeployed, o.authorizeSecretChange(ctx, app, isDeployed)
+	receiver := noReceiver
+	switch {
+	case o.rollouts.IsGroupOfSet(name):
+		receiver = setReceiver
+	case o.isAppDeployed(view, name):
+		receiver = appReceiver
+	}
+	return view, receiver, o.authorizeSecretChange(ctx, name, receiver)
 }
 
 // storeSecrets makes one change of the settings, which each node receives and saves as a whole, and waits until all
@@ -182,14 +201,18 @@ func (o *operations) viewForSecrets(ctx context.Context, app string) (*cluster.V
 	return o.awaitReplicaView(ctx)
 }
 
-// authorizeSecretChange asks all nodes, because all of them store the secrets.
-func (o *operations) authorizeSecretChange(ctx context.Context, app string, isDeployed bool) error {
-	action := Action{Role: rpc.Act.Role(), Processes: []string{app + ":*"}, SecretsOf: app}
-	if !isDeployed {
-		if rpc.Permit(ctx, rpc.Admin) != nil {
-			return rpc.NewFault(rpc.Forbidden, "only an admin may change the secrets of "+app+" before its first deploy")
-		}
-		action.Role = rpc.Admin.Role()
+// authorizeSecretChange asks all nodes, because all of them store the secrets. An operator may change only those of a
+// deployed app: the programs of a set can run as any user, whose rights a variable such as LD_PRELOAD would give away.
+func (o *operations) authorizeSecretChange(ctx context.Context, app string, receiver secretReceiver) error {
+	action := Action{Role: rpc.Admin.Role(), Processes: []string{app + ":*"}, SecretsOf: app}
+	switch {
+	case receiver == appReceiver:
+		action.Role = rpc.Act.Role()
+	case rpc.Permit(ctx, rpc.Admin) == nil:
+	case receiver == setReceiver:
+		return rpc.NewFault(rpc.Forbidden, "only an admin may change the secrets of "+app+", because it belongs to a set")
+	default:
+		return rpc.NewFault(rpc.Forbidden, "only an admin may change the secrets of "+app+" before its first deploy")
 	}
 	if err := Authorize(ctx, o.sup, action); err != nil {
 		return err

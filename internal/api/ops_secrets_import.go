@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/lib/secret"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -33,7 +34,7 @@ func (o *operations) importSecrets(ctx context.Context, a rpc.Args) (any, error)
 		return nil, err
 	}
 	app, path := a.String(0), fmt.Sprintf("%.200s", a.String(2))
-	_, isDeployed, err := o.admitSecretChange(ctx, app)
+	view, receiver, err := o.admitSecretChange(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +45,13 @@ func (o *operations) importSecrets(ctx context.Context, a rpc.Args) (any, error)
 	if _, err := o.storeSecrets(ctx, records...); err != nil {
 		return nil, err
 	}
-	return ops.SecretImport{IsDeployed: isDeployed, Names: namesOfSecrets(records), Warnings: warnings}, nil
+	return ops.SecretImport{
+		IsDeployed:  receiver != noReceiver,
+		Names:       namesOfSecrets(records),
+		Warnings:    append(warnings, warnOfSecretsOn07(view, receiver)...),
+		IsInSet:     receiver == setReceiver,
+		HasReplicas: receiver == setReceiver && len(view.ProgramsOf(app)) > 0,
+	}, nil
 }
 
 // parseSecretFile returns the secrets in a dotenv file, sorted by name. Its messages name lines but never quote them,
@@ -55,6 +62,10 @@ func parseSecretFile(app, path, text string) (records []settings.Record, warning
 	}
 	if len(text) > envfile.MaxSize {
 		return nil, nil, refuse(fmt.Sprintf("%s is larger than %d MiB: name a dotenv file", path, envfile.MaxSize>>20))
+	}
+	text, err = textfile.Decode(path, text)
+	if err != nil {
+		return nil, nil, refuse(err.Error())
 	}
 	variables, mistakes := envfile.ParseStrictly(text)
 	latest := map[string]envfile.Variable{}

@@ -232,9 +232,11 @@ func TestDoctor(t *testing.T) {
 	w := &apitest.ScriptedCluster{Calls: func(string, []any) (any, error) {
 		var list []any
 		for _, p := range append(found, doctor.Problem{Severity: doctor.Error, Check: doctor.Log, Problem: "c"}) {
+			p.Node = "n2"
 			list = append(list, rpc.Map{
+				{Name: "key", Value: p.Key()},
 				{Name: "severity", Value: string(p.Severity)},
-				{Name: "node", Value: "n2"},
+				{Name: "node", Value: p.Node},
 				{Name: "name", Value: ""},
 				{Name: "check", Value: string(p.Check)},
 				{Name: "problem", Value: p.Problem},
@@ -370,6 +372,22 @@ func TestPlanOfAFile(t *testing.T) {
 		if fault.Code != c.code || c.code == rpc.CantReread &&
 			(!strings.Contains(fault.Text, "maybe") || !strings.Contains(fault.Text, "program:b")) {
 			t.Errorf("%s by who may %s: %v", c.file, c.access, fault)
+		}
+	}
+}
+
+func TestHistoryByNameOfToken(t *testing.T) {
+	d, _, log := apitest.NewScriptedDaemon(t)
+	for _, user := range []string{"ann", "token:ann", "token:anna"} {
+		log.Add(history.Record{Kind: history.Command, User: user, Text: "here"})
+	}
+	for by, want := range map[string]int{"ann": 2, "token:ann": 1, "token": 0} {
+		value, err := d.Call("ops.history", rpc.Map{{Name: "by", Value: by}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := reflect.ValueOf(value).Len(); got != want {
+			t.Errorf("by %s: got %d records, want %d", by, got, want)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
-	"github.com/supvisors/supvisors/rules"
 )
 
 // policy lists the authorization checks that a method needs in addition to the role in its Access field. The
@@ -152,7 +151,7 @@ func (c call) processes() []*cluster.ProcessView {
 // candidates returns the stopped processes that match regex and that the caller may access. start_any_process
 // chooses among them.
 func (c call) candidates(regex string) (found []*cluster.ProcessView) {
-	pattern, err := rules.CompilePattern(regex)
+	pattern, err := supvisors.CompileRegex(regex)
 	if err != nil {
 		return nil
 	}

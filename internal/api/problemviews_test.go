@@ -22,7 +22,7 @@ func TestStateOfAppFollowsItsProblems(t *testing.T) {
 		{doctor.Problem{App: "blog", Severity: doctor.Error, Check: doctor.Fatal}, "ok", 0},
 	} {
 		list := doctor.List{Problems: []doctor.Problem{tt.problem}, Unknown: []string{"n3"}}
-		app := newApp("shop", doctor.Members{Programs: []*cluster.ProgramView{web}}, nil, list, caller.Caller{})
+		app := newApp("shop", doctor.Members{Programs: []*cluster.ProgramView{web}}, list, caller.Caller{})
 		if app.State != tt.state || len(app.Problems) != tt.listed || len(app.Unknown) != 1 {
 			t.Errorf("%s: got %+v, want %s with %d problems", tt.problem.Check, app, tt.state, tt.listed)
 		}

@@ -17,6 +17,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
@@ -260,7 +262,8 @@ func (p *programs) withLocation(name string, err error) error {
 		}
 	}
 	if len(nodes) > 0 {
-		name = ops.WithHint(name, "it runs on "+strings.Join(nodes, ", ")+": add --nodes "+strings.Join(nodes, ","))
+		name = ops.WithHint(name, "it runs on "+strings.Join(nodes, ", ")+": add --nodes "+
+			shellword.Quote(strings.Join(nodes, ",")))
 	}
 	return faults.WithSubject(name, err)
 }
@@ -302,7 +305,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Params: []rpc.Param{param.Wait},
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				list, err := p.sup.StartAll(ctx, a.Bool(0))
+				list, err := p.sup.StartAll(ctx, carrier.Command(ctx), a.Bool(0))
 				return p.convertResults("", list, err)
 			},
 		},
@@ -331,7 +334,7 @@ func (p *programs) startMethods() []rpc.Method {
 			Params: []rpc.Param{param.Wait},
 			Result: results,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				list, err := p.sup.StopAll(ctx, a.Bool(0))
+				list, err := p.sup.StopAll(ctx, carrier.Command(ctx), a.Bool(0))
 				return p.convertResults("", list, err)
 			},
 		},
@@ -347,11 +350,11 @@ func (p *programs) startProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if job := clusterjobs.FindReplicated(p.topology.View(), ns); job != nil && listing.IsSingleJob(job) {
 		return true, faults.WithSubject(name, clusterjobs.RunReplicated(ctx, p.deps.Supervisor, p.deps.Cluster, job, a.Bool(1)))
 	}
-	return true, faults.WithSubject(name, p.sup.StartProcess(ctx, ns, a.Bool(1)))
+	return true, faults.WithSubject(name, p.sup.StartProcess(ctx, carrier.Command(ctx), ns, a.Bool(1)))
 }
 
 func (p *programs) startGroup(ctx context.Context, name, group string, wait bool) (any, error) {
-	list, err := p.sup.StartGroup(ctx, group, wait)
+	list, err := p.sup.StartGroup(ctx, carrier.Command(ctx), group, wait)
 	return p.convertResults(name, list, err)
 }
 
@@ -362,7 +365,7 @@ func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
 		return p.stopGroup(ctx, name, ns.Group, a.Bool(1))
 	}
 	doubt := p.checkStop(ns)
-	err := p.sup.StopProcess(ctx, ns, a.Bool(1))
+	err := p.sup.StopProcess(ctx, carrier.Command(ctx), ns, a.Bool(1))
 	if err == nil && doubt != nil {
 		return nil, doubt
 	}
@@ -370,7 +373,7 @@ func (p *programs) stopProcess(ctx context.Context, a rpc.Args) (any, error) {
 }
 
 func (p *programs) stopGroup(ctx context.Context, name, group string, wait bool) (any, error) {
-	list, err := p.sup.StopGroup(ctx, group, wait)
+	list, err := p.sup.StopGroup(ctx, carrier.Command(ctx), group, wait)
 	return p.convertResults(name, list, err)
 }
 

@@ -81,10 +81,10 @@ type ConfigInfo struct {
 }
 
 // newConfigInfo converts the configuration of a process to its RPC form. active is the state of the process, or
-// the zero value if the process has not been added yet.
-func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info) ConfigInfo {
+// the zero value if the process has not been added yet. autostarts is the effective value of autostart.
+func newConfigInfo(g supervisor.Configured, s *process.Spec, active process.Info, autostarts bool) ConfigInfo {
 	c := ConfigInfo{
-		Autostart:            s.Autostart,
+		Autostart:            autostarts,
 		Autorestart:          autorestart(s.Autorestart),
 		Directory:            cmp.Or(s.Directory, "none"),
 		UID:                  "none",
@@ -230,7 +230,7 @@ func (p *programs) getAllConfigInfo(ctx context.Context, _ rpc.Args) (any, error
 		for _, spec := range p.withScaledReplicas(g) {
 			// active is the zero value if the process is configured but has not been added yet.
 			active, _ := p.sup.Process(process.Namespec{Group: g.Name, Process: spec.Name})
-			info := newConfigInfo(g, spec, active.Info)
+			info := newConfigInfo(g, spec, active.Info, p.sup.Autostarts(spec))
 			if !seesSecrets {
 				info.redact()
 			}

@@ -125,8 +125,11 @@ func (p *programs) clearMainLog(context.Context, rpc.Args) (any, error) {
 }
 
 func (p *programs) readLog(c event.Channel) handlerFunc {
-	return func(_ context.Context, a rpc.Args) (any, error) {
+	return func(ctx context.Context, a rpc.Args) (any, error) {
 		ns := process.ParseNamespec(a.String(0))
+		if err := p.deps.logAccess().AuthorizeRawRead(ctx, ns, c); err != nil {
+			return nil, err
+		}
 		part, err := p.sup.ReadLog(ns, c, a.Int64(1), a.Int64(2))
 		if refused := safepath.AsRefused(err); refused != nil {
 			return nil, rpc.NewFault(rpc.Failed, ops.WithHint(a.String(0), refused.Error()))
@@ -150,8 +153,12 @@ func describeUnreadableLog(path string) string {
 }
 
 func (p *programs) tailLog(c event.Channel) handlerFunc {
-	return func(_ context.Context, a rpc.Args) (any, error) {
-		part, next, overflow, err := p.sup.TailLog(process.ParseNamespec(a.String(0)), c, a.Int64(1), a.Int64(2))
+	return func(ctx context.Context, a rpc.Args) (any, error) {
+		ns := process.ParseNamespec(a.String(0))
+		if err := p.deps.logAccess().AuthorizeRawRead(ctx, ns, c); err != nil {
+			return nil, err
+		}
+		part, next, overflow, err := p.sup.TailLog(ns, c, a.Int64(1), a.Int64(2))
 		if refused := safepath.AsRefused(err); refused != nil {
 			return nil, rpc.NewFault(rpc.Failed, ops.WithHint(a.String(0), refused.Error()))
 		}

@@ -124,7 +124,7 @@ func TestProcessInfo(t *testing.T) {
 		t.Errorf("now is %v ago", age)
 	}
 	log := apitest.Member(t, info, "logfile").(string)
-	if !regexp.MustCompile(`^` + d.Sup.Path("logs/cat-stdout---tester-") + `\d+\.log$`).MatchString(log) {
+	if !regexp.MustCompile(`^` + d.Sup.Path("logs/cat-stdout---tester-") + `[0-9a-f]+\.log$`).MatchString(log) {
 		t.Errorf("logfile is %s", log)
 	}
 	description := apitest.Member(t, info, "description").(string)

@@ -26,7 +26,7 @@ type Scheduler interface {
 // replicaMethods returns the ops.* methods that show and control replicas.
 func (o *operations) replicaMethods() []rpc.Method {
 	return []rpc.Method{
-		o.appsMethod(), o.scaleMethod(), o.rebalanceMethod(), o.replicasMethod(),
+		o.appsMethod(), o.waitMethod(), o.scaleMethod(), o.rebalanceMethod(), o.replicasMethod(),
 		o.controlMethod(startReplicasMethod, cluster.VerbStart,
 			"Start replicas on any node, and wait until they are RUNNING. Of a job, only resume the schedule."),
 		o.controlMethod(stopReplicasMethod, cluster.VerbStop,
@@ -55,7 +55,7 @@ func ReplicaTarget(m *rpc.Method, args rpc.Args) string {
 		}
 	case dataMethod:
 		return param.Option[string](args, "app")
-	case appsMethod, rebalanceMethod, replicasMethod:
+	case appsMethod, ops.WaitMethod, rebalanceMethod, replicasMethod:
 		for _, name := range applicationNames(args) {
 			names = append(names, process.Namespec{Group: name})
 		}

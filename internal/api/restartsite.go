@@ -18,23 +18,27 @@ type restartSiteCheck struct {
 	check    SiteCheck
 }
 
-// beginSiteCheck requests the front pages that a restart concerns, before the restart changes anything.
-func (o *operations) beginSiteCheck(ctx context.Context, v *cluster.View, r cluster.ControlReplicas) restartSiteCheck {
-	if r.Verb != cluster.VerbRestart || r.IsForced {
-		return restartSiteCheck{}
-	}
-	var c restartSiteCheck
+// listWebPrograms returns the programs with a domain that a request concerns.
+func listWebPrograms(v *cluster.View, r cluster.ControlReplicas) (programs []process.Namespec) {
 	for _, p := range v.Programs {
 		isNamed := func(name process.Namespec) bool {
 			named, _ := v.FindReplicas(name)
 			return named == p || name.WholeGroup() && name.Group == p.Name.Group
 		}
 		if p.Options.HasDomain && slices.ContainsFunc(r.Names, isNamed) {
-			c.programs = append(c.programs, p.Name)
+			programs = append(programs, p.Name)
 		}
 	}
-	c.check = o.rollouts.BeginSiteCheck(ctx, c.programs)
-	return c
+	return programs
+}
+
+// beginSiteCheck requests the front pages that a restart concerns, before the restart changes anything.
+func (o *operations) beginSiteCheck(ctx context.Context, v *cluster.View, r cluster.ControlReplicas) restartSiteCheck {
+	if r.Verb != cluster.VerbRestart || r.IsForced {
+		return restartSiteCheck{}
+	}
+	programs := listWebPrograms(v, r)
+	return restartSiteCheck{programs: programs, check: o.rollouts.BeginSiteCheck(ctx, programs)}
 }
 
 // conclude checks each program that has a RUNNING replica after the restart, and adds the findings to results. It also

@@ -129,7 +129,7 @@ func readSecrets(processes []supervisor.Process) (secrets []secret.String) {
 	return secrets
 }
 
-// readAppSecrets returns the current secrets of all apps, and the earlier values that running processes still have.
+// readAppSecrets returns the secrets that the cluster stores, and the earlier values that running processes still have.
 func (o *operations) readAppSecrets(processes []supervisor.Process) (secrets []secret.String) {
 	names := map[string][]string{}
 	for _, r := range o.scheduler.View().Settings.All() {
@@ -139,11 +139,12 @@ func (o *operations) readAppSecrets(processes []supervisor.Process) (secrets []s
 		}
 	}
 	for _, p := range processes {
-		if p.Info.PID == 0 || names[p.Spec.App.Name] == nil {
+		stored := names[p.Spec.SecretsName()]
+		if p.Info.PID == 0 || stored == nil {
 			continue
 		}
 		for variable := range strings.SplitSeq(readRegularFile(fmt.Sprintf("/proc/%d/environ", p.Info.PID)), "\x00") {
-			if name, value, _ := strings.Cut(variable, "="); slices.Contains(names[p.Spec.App.Name], name) {
+			if name, value, _ := strings.Cut(variable, "="); slices.Contains(stored, name) {
 				secrets = append(secrets, secret.String(value))
 			}
 		}

@@ -38,7 +38,8 @@ func listMethods(deps Deps, o *operations) []rpc.Method {
 		deps.AppMethods,
 	)
 	if deps.IsClustered {
-		methods = slices.Concat(methods, supvisorsMethods(deps), o.sequenceMethods(), drainMethods(deps, o))
+		methods = slices.Concat(methods, supvisorsMethods(deps), o.sequenceMethods(), drainMethods(deps, o),
+			[]rpc.Method{o.startApplicationMethod()})
 	}
 	for i, m := range methods {
 		methods[i].Looks = m.Access != rpc.Read && ops.TraitsOf(m.Name).IsReadOnly
@@ -70,7 +71,6 @@ func drainMethods(deps Deps, o *operations) []rpc.Method {
 		Voters:           deps.Owners,
 		AppData:          deps.AppData,
 		Rollouts:         deps.Rollouts,
-		AuthorityHolders: func() []string { return o.nodeDirectory().Holders },
 		WarnAboutPages:   o.warnAboutMovedPages,
 		AdviseOnConflict: o.adviseOnConflict,
 	})
@@ -208,7 +208,7 @@ func (o *operations) addGroupHint(ctx context.Context, err error) error {
 	if fault.Code != rpc.BadName || client.API != caller.REST || client.Programs != "" {
 		return err
 	}
-	name := strings.TrimPrefix(fault.Text, "BAD_NAME: ")
+	name := fault.Detail()
 	if _, none := o.sup.Group(name); none != nil {
 		return err
 	}

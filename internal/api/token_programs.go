@@ -37,7 +37,7 @@ func (o *operations) knownProcesses() knownProcesses {
 }
 
 // expand adds patterns for the replicas of the apps and programs that a list names, also for those that are deployed
-// later. A token stores the result, so its rights never change, and nodes of earlier releases grant the same ones.
+// later. A token stores the result, so its rights never change.
 func (known knownProcesses) expand(patterns []string) (expanded []string) {
 	for _, p := range patterns {
 		expanded = append(expanded, p)

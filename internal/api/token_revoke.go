@@ -12,6 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/transit"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -43,14 +45,32 @@ func (o *operations) revokeCredential(ctx context.Context, a rpc.Args) (any, err
 		// The context has ended if the caller has revoked its own token.
 		unconfirmed = o.members.RevokeJoinTokens(context.WithoutCancel(ctx), found.joinIDs)
 	}
+	report := found.report(unconfirmed)
+	if o.hasNoStoredTokens(context.WithoutCancel(ctx)) {
+		sentences := append([]string{ops.DescribeUnsaved(o.history.Node())}, report.Warnings...)
+		return nil, rpc.NewFault(rpc.Failed, strings.Join(sentences, "; "))
+	}
 	if wantsReport, _ := a.Struct(1).Get("report"); wantsReport == true {
-		report := found.report(unconfirmed)
-		if o.unsaved.hasTokens() { // A caller that has revoked its own token cannot ask ops.nodes any more.
-			report.Warnings = append(report.Warnings, ops.DescribeUnsavedTokens(o.history.Node()))
-		}
 		return report, nil
 	}
 	return true, nil
+}
+
+// hasNoStoredTokens reports whether the last change to the tokens is only in memory, on every node that responds.
+func (o *operations) hasNoStoredTokens(ctx context.Context) bool {
+	if !o.unsaved.hasTokens() || o.cluster == nil {
+		return o.unsaved.hasTokens()
+	}
+	ctx, cancel := transit.WithTimeout(ctx, ops.SurveyTimeout)
+	defer cancel()
+	wakeup.Sleep(ctx, peerWriteTimeout/2) // A peer cannot report a failure before it has tried to write.
+	// The daemon asks in its own name, because the caller may have revoked its own token.
+	ctx = caller.With(ctx, caller.Caller{})
+	targets, _ := o.nodes.ResolveTargets([]any{"all"})
+	return !slices.ContainsFunc(o.nodes.CallNodes(ctx, targets, "ops.host"), func(answer ops.NodeAnswer) bool {
+		var host ops.HostInfo
+		return answer.Error == "" && rpc.Assign(&host, answer.Value) == nil && !host.HasUnsavedTokens
+	})
 }
 
 // revokeToken revokes the token with this name or secret. An expired token counts only while doctor reports it, or
@@ -131,8 +151,8 @@ func (d descendants) report(unconfirmed []string) ops.Revocation {
 	warn("these tokens were created through the revoked token, and stay valid until you run token revoke", d.tokens)
 	warn("these nodes have joined through the revoked token, and stay members until you run revoke NODE", d.nodes)
 	warn("these join tokens have no known creator, and stay valid until you run token revoke", d.uncertain)
-	warn("the node that issued these join tokens is absent or runs an earlier release; that node accepts the "+
-		"tokens until it runs the current release and reaches another node", joinTokenNames(unconfirmed))
+	warn("the node that issued these join tokens is absent; that node accepts the tokens until it reaches another node",
+		joinTokenNames(unconfirmed))
 	return report
 }
 

@@ -111,12 +111,14 @@ func (c *Core) issueDueTickets() {
 			} else {
 				c.issueAutomatic(p, kind)
 			}
-			if p.holdsUpSequence() && c.isDesired(p) {
+			// A step that has succeeded before counts too: a restart stops at that step if no node can repeat it.
+			if p.holdsUpSequence() && (c.isDesired(p) || c.isDone(p)) {
 				firstRequired = min(firstRequired, plan.Position(p.rules.StartSequence))
 			}
 		}
 		for _, p := range app.procs {
-			if p.rules.StartSequence > firstRequired && p.ownState() == process.Stopped && p.ticket == nil {
+			isWaiting := p.ownState() == process.Stopped || c.owesRun(p)
+			if p.rules.StartSequence > firstRequired && isWaiting && p.ticket == nil {
 				c.issueAutomatic(p, kind)
 			}
 		}

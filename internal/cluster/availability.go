@@ -93,6 +93,7 @@ func (c *Core) leaveCluster() {
 	}
 	c.lost = nil
 	c.suspendReason = ""
+	c.isClone = false
 	c.setInstance(c.self, InstanceStopped)
 }
 

@@ -81,6 +81,7 @@ func TestDrainKeepsUnmovableProcesses(t *testing.T) {
 // TestDrainWaits checks that a drain waits for update locks and for other jobs of the application.
 func TestDrainWaits(t *testing.T) {
 	l := locked(t, time.Minute)
+	l.peerRecord("n2", "shop:web", IntentRun)
 	l.ask(StopProcesses{Namespec: "shop:db"})
 	l.stand("n2", Draining)
 	l.wantOrders()

@@ -10,6 +10,10 @@ import (
 // Reconciling after an event visits all tickets and all nodes, and so do the readers of each new View.
 // Starting many processes produces thousands of events, as do the startup, ticks and deploys of a large cluster. The
 // Core applies such events immediately, but reconciles only once per batch.
+//
+// A batch begins with the last reconciliation, so an event after a quiet time is reconciled at once. With many
+// replicas, it begins with its first event instead. Their review can take longer than the interval, and every batch
+// would then be over before its first event.
 
 const (
 	// defaultBatchThreshold is the default for Config.BatchThreshold.
@@ -39,7 +43,7 @@ func (c *Core) batchEnd() time.Time {
 	if c.state() == Synchronization {
 		perNode = syncIntervalPerNode
 	}
-	return c.reconciledAt.Add(max(batchInterval, time.Duration(len(c.nodes))*perNode))
+	return c.batchBegin.Add(max(batchInterval, time.Duration(len(c.nodes))*perNode))
 }
 
 // isBatchable reports whether ev is a routine event of a cluster with many processes or nodes. Failures are never
@@ -52,7 +56,7 @@ func (c *Core) isBatchable(ev Event) bool {
 		return c.isOneOfManyReplicas(ev.Namespec)
 	case OrderReceived:
 		if ev.Order.Action.ConcernsReplica() {
-			return c.exceedsBatchThreshold(c.replicas.copyCount())
+			return c.hasManyReplicas()
 		}
 		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.batchesChangesOf(ev.Order.Namespec.Group)
 	case PeerJoined:
@@ -105,7 +109,7 @@ func (r *ReplicaReport) isRoutine() bool {
 func (c *Core) isProgress(info *ProcessInfo) bool {
 	switch info.State {
 	case process.Starting, process.Running, process.Stopping, process.Stopped:
-		isOneOfManyCopies := info.IsReplica && c.exceedsBatchThreshold(c.replicas.copyCount())
+		isOneOfManyCopies := info.IsReplica && c.hasManyReplicas()
 		return isOneOfManyCopies || c.batchesChangesOf(info.Group)
 	}
 	return false
@@ -148,6 +152,8 @@ func (c *Core) isLarge(name string) bool {
 	return app != nil && c.exceedsBatchThreshold(len(app.procs))
 }
 
+func (c *Core) hasManyReplicas() bool { return c.exceedsBatchThreshold(c.replicas.replicaCount()) }
+
 func (c *Core) hasManyNodes() bool { return c.exceedsBatchThreshold(len(c.nodes) * len(c.nodes)) }
 
 func (c *Core) exceedsBatchThreshold(n int) bool {
@@ -157,18 +163,21 @@ func (c *Core) exceedsBatchThreshold(n int) bool {
 // reconcile runs the state machine and the jobs for all events applied so far, publishes the resulting changes,
 // and replies to finished requests.
 func (c *Core) reconcile() {
-	c.reconciledAt = c.now
+	c.batchBegin = c.now
 	for _, app := range c.staleApps {
 		c.refreshApplication(app)
 	}
 	c.staleApps = nil
 	c.runStateMachine()
 	c.planMissingRequests()
+	c.reviewStepClaims()
+	c.resumeDelayedRestarts()
 	c.replicas.reconcile()
 	c.freezer.store()
 	c.shareModes()
 	c.shareRecords()
 	c.saveRecords()
+	c.saveAssignments()
 	c.recordModes()
 	c.replyToFinished()
 	c.replyToMissingRequests()

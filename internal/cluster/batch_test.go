@@ -48,6 +48,50 @@ func TestGather(t *testing.T) {
 	}
 }
 
+// The review of many replicas may take longer than batchInterval, so that each event seems to follow a quiet time.
+func TestSlowReviewOfReplicasKeepsBatching(t *testing.T) {
+	const threshold = 10
+	for copies, wantsBatch := range map[int]bool{threshold: false, threshold + 1: true} {
+		l := operation(t, "", func(c *Config) { c.BatchThreshold = threshold })
+		var info ProcessInfo
+		for i := range copies {
+			info = stopped(fmt.Sprintf("shop:web_%d", i))
+			info.IsReplica = true
+			info.Program = "web"
+			info.Index = i
+			l.info("n2", info)
+		}
+		l.wait(batchInterval)
+		l.now = l.now.Add(5 * batchInterval)
+		end := l.now.Add(batchInterval)
+		for _, state := range []process.State{process.Starting, process.Running} {
+			l.process("n2", info.Namespec().String(), state)
+			if at, _ := l.c.Deadline(); l.c.IsBatching() != wantsBatch || wantsBatch && at != end {
+				t.Errorf("%d copies, %s: batching is %t, and the deadline is in %s",
+					copies, state, l.c.IsBatching(), at.Sub(l.now))
+			}
+			l.now = l.now.Add(batchInterval / 2)
+		}
+		l.process("n2", info.Namespec().String(), process.Stopping)
+		if l.c.IsBatching() {
+			t.Errorf("%d copies: further events prolong the batch", copies)
+		}
+	}
+}
+
+func TestReplicasCountBeforeTheyArePlaced(t *testing.T) {
+	const threshold = 10
+	l := operation(t, "", func(c *Config) { c.BatchThreshold = threshold })
+	offer := process.ReplicatedProgram{Group: "shop", Program: "web"}
+	for _, count := range []int{threshold, threshold + 1, threshold} {
+		offer.Count = count
+		l.delta("n2", Delta{Replicas: &ReplicaReport{Programs: []process.ReplicatedProgram{offer}}})
+		if got := l.c.hasManyReplicas(); got != (count > threshold) {
+			t.Errorf("%d pending replicas count as many: %t", count, got)
+		}
+	}
+}
+
 // TestGatherTicks checks that a large cluster batches ticks. A lagging node could not catch up if it reconciled
 // after each tick.
 func TestGatherTicks(t *testing.T) {

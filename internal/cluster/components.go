@@ -29,7 +29,6 @@ type electionCore interface {
 // replicaSupport is the part of the replicaScheduler that the election uses.
 type replicaSupport interface {
 	hasPrograms() bool
-	knowsCalls(n *node) bool
 }
 
 // freezerCore is the part of the Core that the freezer uses.
@@ -46,6 +45,7 @@ type schedulerCore interface {
 	currentStep
 	applications() []*application
 	find(ns process.Namespec) *proc
+	reachesMostVoters() bool
 	setLocalDrain(LocalKeepUnmovable)
 	handleLocalProcess(info ProcessInfo)
 	removeProcess(n *node, ns process.Namespec)

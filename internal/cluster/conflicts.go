@@ -86,6 +86,9 @@ func (c *Core) surplusCopies(p *proc) []*node {
 	if len(up) < 2 {
 		return nil
 	}
+	if outdated := c.replacedCopies(p); len(outdated) > 0 {
+		return outdated
+	}
 	longest := 0.0
 	for _, n := range up {
 		longest = max(longest, c.uptime(p, n))

@@ -63,13 +63,19 @@ type Config struct {
 	Processes      []ProcessInfo
 	// Frozen holds the records from the last SaveFrozen effect of the previous run.
 	Frozen []Frozen
-	// RestoresState is the option restore_state. Without it, the Core emits no SaveRecords and ignores the next two
-	// fields.
+	// Assignments comes from the last SaveAssignments effect of the previous run.
+	Assignments []NodeAssignment
+	// RestoresState is the option restore_state, with which SaveRecords has all records.
 	RestoresState bool
+	// SavesStops makes SaveRecords have the stops even without RestoresState. The driver must pass them on only to the
+	// successor of a killed daemon.
+	SavesStops bool
+	// HoldsStopOfAll and FollowsKill are the first values of those Modes.
+	HoldsStopOfAll, FollowsKill bool
 	// Records comes from the last SaveRecords effect of the previous run.
 	Records StoredRecords
-	// LocalStarts holds the extra arguments of the processes whose start the process manager has recorded. Releases
-	// up to 0.5 did so for managed processes too.
+	// LocalStarts holds the extra arguments of the processes whose start the process manager has recorded. The data
+	// that releases up to 0.5 have stored lists managed processes too.
 	LocalStarts map[process.Namespec]string
 	// Programs lists the replicated programs of the local node.
 	Programs []process.ReplicatedProgram
@@ -109,9 +115,12 @@ type Core struct {
 	nodeTable
 	// suspendReason says why a name conflict keeps the local node out of the cluster. It is normally empty.
 	suspendReason string
-	apps          []*application // apps is sorted by name.
-	byApp         map[string]*application
-	seq           uint64
+	// isClone is true while another running host owns the name of the local node. It is not saved, because gossip
+	// repeats NameTaken after an upgrade in place.
+	isClone bool
+	apps    []*application // apps is sorted by name.
+	byApp   map[string]*application
+	seq     uint64
 	// sharedModes is the value of the local Modes that was last published to the peers.
 	sharedModes Modes
 	// observationsDueAt is when the node publishes the Modes that it is holding back, or zero. See sharemodes.go.
@@ -119,14 +128,14 @@ type Core struct {
 
 	starter starter
 	stopper stopper
+	// dependents lists the processes that have a dependency on any node, sorted by name.
+	dependents []*proc
 	// onPlaced, if not nil, is called with the outcome of each placement. Only predictions set it.
 	onPlaced func(t *ticket, rejected rejections)
 	// isPrediction is true for a copy that a prediction uses. Its peers never answer, so they count as agreeing.
 	isPrediction bool
 	// leaseVoters comes from the last LocalVoters event. Views share it, so it is never modified.
 	leaseVoters []string
-	// missedStops lists the stops that lost nodes have not confirmed.
-	missedStops []missedStop
 	failures    failureHandler
 	lost        []loss
 	// conciliated lists the conflicts that the last automatic conciliation handled.
@@ -135,13 +144,17 @@ type Core struct {
 	// overlaps lists the processes whose overlapSince field is set.
 	overlaps []*proc
 	pending  []pendingRequest
+	// delayedRestarts lists the restarts whose replicas wait for steps. See replica_steps.go.
+	delayedRestarts []*delayedRestart
 	// followDeadline limits how long the Master waits for the other nodes to follow a cluster restart or
 	// shutdown.
 	followDeadline time.Time
 	// hasDueProcesses is false if no process is due. See downtime.go.
 	hasDueProcesses bool
+	awaitedSteps    awaitedSteps
 	// groupStops holds, by group, how long the local node waits for the next call of an update. See groupupdates.go.
-	groupStops map[string]time.Time
+	groupStops  map[string]time.Time
+	spreadStops map[string]spreadStop
 	// pendingEnd, if not nil, is emitted as the last effect of the current Step.
 	pendingEnd *End
 	// facts is the recent history of the cluster, which Views expose as View.Facts.
@@ -152,8 +165,8 @@ type Core struct {
 	// factCount is the number of facts recorded in this run.
 	factCount uint64
 
-	// reconciledAt is when reconcile last ran.
-	reconciledAt time.Time
+	// batchBegin is when the current or the next batch begins. See batch.go.
+	batchBegin time.Time
 	// isBatching is true while events have been applied whose reconciliation is postponed. See batch.go.
 	isBatching bool
 	// staleApps lists the applications whose state must be refreshed when the current batch ends.
@@ -165,9 +178,11 @@ type Core struct {
 	// failingOver lists the failed processes that the Master may have to move to another node.
 	failingOver []*proc
 
+	python  pythonNodes
 	records recordSet
 	// assignments holds the nodes that the cluster has assigned with @ and #. See assignments.go.
-	assignments map[process.Namespec]NodeAssignment
+	assignments           map[process.Namespec]NodeAssignment
+	hasUnsavedAssignments bool
 	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
 	// modified.
 	rollingOut processSet
@@ -189,22 +204,25 @@ func New(now time.Time, cfg Config) *Core {
 	cfg.Clock = cmp.Or(cfg.Clock, new(hlc.Clock))
 	c := &Core{cfg: cfg, now: now, start: now, byApp: map[string]*application{}, groupStops: map[string]time.Time{}}
 	c.assignments = map[process.Namespec]NodeAssignment{}
+	c.spreadStops = map[string]spreadStop{}
 	c.initComponents()
 	for _, id := range cfg.Instances {
 		c.addNode(id)
 	}
 	c.self = c.byID[cfg.Self]
-	c.self.knowsDataMarks = true
 	if c.self == nil {
 		panic(fmt.Sprintf("cluster: the local node %s is missing from the list of nodes", cfg.Self))
 	}
 	c.freezer.load(cfg.Frozen)
+	c.self.hasReported = true
 	c.self.epoch = cfg.Epoch
 	c.self.coreIdentifiers = append([]string{}, cfg.Core...)
 	m := &c.self.modes
 	m.Term = cfg.Term
 	m.Protocol = CurrentProtocol
 	m.Discovery = cfg.Discovery
+	m.HoldsStopOfAll = cfg.HoldsStopOfAll
+	m.FollowsKill = cfg.FollowsKill
 	m.Instances = make(map[string]InstanceState, len(c.nodes))
 	for _, n := range c.nodes {
 		m.Instances[n.id.Identifier] = InstanceStopped
@@ -218,6 +236,7 @@ func New(now time.Time, cfg Config) *Core {
 		c.storeProcess(c.self, &cfg.Processes[i])
 	}
 	c.loadRecords()
+	c.loadAssignments()
 	c.sharedModes = *m
 	c.recordedMaster = m.Master
 	c.recordedState = m.State
@@ -228,6 +247,9 @@ func New(now time.Time, cfg Config) *Core {
 // returned slice. If NeedsTimer(ev) is true, the caller must pass a Timer event first.
 func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.advanceClock(now)
+	if !c.isBatching && c.hasManyReplicas() {
+		c.batchBegin = c.now
+	}
 	c.isBatching = now.Before(c.batchEnd()) && c.isBatchable(ev)
 	version := c.topologyVersion
 	c.apply(ev)
@@ -307,6 +329,10 @@ func (c *Core) apply(ev Event) {
 	case Timer:
 	case PeerJoined:
 		c.handlePeerJoined(ev)
+	case PeerVersion:
+		c.handlePeerVersion(ev)
+	case PythonPeers:
+		c.handlePythonPeers(ev)
 	case PeerLeft:
 		c.handlePeerLeft(ev)
 	case PeerSuspected:
@@ -327,8 +353,15 @@ func (c *Core) apply(ev Event) {
 		c.reconcileLocalProcesses(ev)
 	case LocalRemoved:
 		c.handleLocalRemoved(ev.Namespec)
+	case LocalStop:
+		c.handleLocalStop(ev)
+	case LocalStopOfAll:
+		c.self.modes.HoldsStopOfAll = ev.Holds
+		c.self.noteStopOfAll(c.now)
 	case LocalGroupStop:
 		c.handleLocalGroupStop(ev.Group)
+	case LocalSpreadStop:
+		c.handleLocalSpreadStop(ev.Group)
 	case LocalGroupUpdate:
 		c.handleLocalGroupUpdate(ev)
 	case LocalLocks:
@@ -355,6 +388,8 @@ func (c *Core) apply(ev Event) {
 		c.replicas.endBatch(ev.ID)
 	case LocalReplicaPlans:
 		c.replicas.setPlans(ev.Plans)
+	case LocalErasure:
+		c.settings.eraseSecrets(ev.Except)
 	case LocalSecrecy:
 		c.cfg.WithholdsSecrets = ev.WithholdsSecrets
 	case LocalIngress:
@@ -362,7 +397,7 @@ func (c *Core) apply(ev Event) {
 	case LocalDataMark:
 		c.replicas.handleLocalDataMark(ev)
 	case LocalAppSummary:
-		c.settings.setAppSummary(ev.AppSummary)
+		c.settings.setAppSummary(ev.AppSummary.ForRelease07())
 	case SettingsSaved:
 		c.settings.handleSaved(ev)
 	case LocalRollouts:
@@ -496,6 +531,7 @@ func (c *Core) handleLocalTick(t Tick) {
 	c.expireSilentPeers()
 	c.expireAbsences()
 	c.dropFacts()
+	c.stopOutdatedRuns()
 	c.reviewRecords()
 	c.expireGroupStops()
 	c.settings.retrySave()
@@ -519,7 +555,7 @@ func (c *Core) handleLocalProcess(info ProcessInfo) {
 	if info.IsReplica {
 		c.replicas.completeReplicaStatus(&info)
 	}
-	c.observeChange(c.self, &info)
+	c.observeLocalChange(&info)
 	c.trackLocalStep(info.Namespec(), &info)
 	if !info.State.IsRunning() {
 		// Peers must receive the desired state before the stop, or they would briefly report the process as
@@ -535,6 +571,8 @@ func (c *Core) handleLocalProcess(info ProcessInfo) {
 			if info.isSameStart(old) {
 				info.ByCluster = old.ByCluster
 			}
+			info.Stamp = c.stampRun(p, old, &info)
+			p.ordered = orderedRun{}
 			info.HasCrashed = info.HasCrashed || old.HasCrashed
 			if old.State == info.State {
 				info.Change = old.Change
@@ -543,28 +581,10 @@ func (c *Core) handleLocalProcess(info ProcessInfo) {
 	}
 	info.HasCrashed = info.HasCrashed || info.crashed()
 	sent := info
-	c.share(c.processDelta(&sent))
+	c.share(Delta{Process: &sent})
 	c.handleProcessChange(c.self, &info)
 	if p := c.find(info.Namespec()); p != nil && info.isDown() {
 		p.isStoppingForRestart = false
 	}
-}
-
-func (c *Core) handleLocalLocks(applications []string) {
-	if slices.Equal(applications, c.self.locks) {
-		return
-	}
-	locks := slices.Clone(applications)
-	c.self.locks = slices.Clone(locks)
-	c.share(Delta{Locks: &locks})
-	c.touchNode(c.self)
-}
-
-func (c *Core) handleLocalRemoved(ns process.Namespec) {
-	if p := c.find(ns); p != nil && !p.isReplica {
-		c.undoGroupStop(ns.Group)
-	}
-	c.trackLocalStep(ns, nil)
-	c.share(Delta{Removed: &ns})
-	c.removeProcess(c.self, ns)
+	c.stopOnClone(info.Namespec())
 }

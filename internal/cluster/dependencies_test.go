@@ -79,17 +79,18 @@ func TestHopeless(t *testing.T) {
 func TestCircle(t *testing.T) {
 	l := operation(t, needyRules, nil, "shop:api", "shop:db", "shop:web")
 	l.ask(StartApplication{Name: "shop", Wait: true})
-	waits := func(namespec, missing string) {
-		l.tell(namespec, func(p *ProcessInfo) { // An earlier release sends only the text.
-			p.State, p.WaitsForOthers, p.Waiting, p.WaitKind = process.Starting, true, missing, ""
+	waits := func(namespec, missing string, awaited ...string) {
+		l.tell(namespec, func(p *ProcessInfo) {
+			p.State, p.WaitsForOthers, p.Waiting = process.Starting, true, missing
+			p.WaitKind, p.Awaited = process.WaitForDependencies, process.NewNameList(awaited...)
 		})
 	}
-	waits("shop:api", "shop:db (STARTING)")
-	waits("shop:db", "other (unknown), shop:web (STOPPED)")
+	waits("shop:api", "shop:db (STARTING)", "shop:db")
+	waits("shop:db", "other (unknown), shop:web (STOPPED)", "other", "shop:web")
 	if l.c.starter.size() != 3 {
 		t.Fatalf("%d starts are left", l.c.starter.size())
 	}
-	waits("shop:db", "other (unknown), shop:api (STARTING)")
+	waits("shop:db", "other (unknown), shop:api (STARTING)", "other", "shop:api")
 	if !l.logged("process shop:api on n1 waits for shop:db (STARTING), which is a dependency cycle") || l.c.starter.isBusy() ||
 		l.answer(l.asked) == "pending" {
 		t.Errorf("busy %v, answer %s", l.c.starter.isBusy(), l.answer(l.asked))

@@ -55,8 +55,6 @@ func TestOnlyAUsersStopIsDesired(t *testing.T) {
 		want   []string
 	}{
 		{name: "user", origin: OriginUser},
-		{name: "user of an earlier release", by: "ops"},
-		{name: "earlier release by itself", want: []string{"shop:web stopped"}},
 		{name: "update", origin: OriginNode, by: "ops", want: []string{"shop:web stopped"}},
 		{name: "roll-out", origin: OriginRollout, by: "ops", want: []string{"shop:web stopped"}},
 		{name: "strategy", origin: OriginCluster, want: []string{"shop:web stopped"}},
@@ -132,7 +130,8 @@ func TestStartMissingAlso(t *testing.T) {
 	l.ask(request)
 	l.wantOrders("start_process shop:tool on n3")
 	l.process("n3", "shop:tool", process.Starting, process.Running)
-	l.stopFor("n3", "shop:tool", OriginUnknown, "ops")
+	l.peerRecord("n3", "shop:tool", IntentStop)
+	l.stopFor("n3", "shop:tool", OriginUser, "ops")
 	l.ask(request)
 	l.wantOrders()
 }
@@ -145,21 +144,6 @@ func TestRenamedProcessOfStoppedApplicationStaysDown(t *testing.T) {
 	l.ask(StartMissing{Scope: []string{"shop:*"}})
 	l.wantOrders()
 	l.wantMissing()
-}
-
-func TestUpgradeDerivesRecords(t *testing.T) {
-	l := startedShop(t)
-	l.stopFor("n1", "shop:web", OriginUnknown, "ops")
-	saved := l.c.Save(l.now)
-	saved.Records = nil // Earlier releases save no records.
-	c, err := Restore(l.now, l.c.cfg, saved)
-	if err != nil {
-		t.Fatal(err)
-	}
-	shop := c.View().Application("shop")
-	if db, web := shop.Process("db"), shop.Process("web"); !db.Desired || !web.StoppedByUser {
-		t.Errorf("db.Desired and web.StoppedByUser: got %t and %t, want both true", db.Desired, web.StoppedByUser)
-	}
 }
 
 func TestSequenceContinuesAfterWait(t *testing.T) {

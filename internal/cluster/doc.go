@@ -14,8 +14,8 @@
 //     deltas. When a node is lost, each peer works out on its own which processes were lost with it.
 //   - The cluster state is derived from the Reports, and every transition is checked against one table.
 //   - Every request gets exactly one reply, unless it is canceled. Jobs wait with a deadline (see
-//     [Core.Deadline]), except for a lease, for a stop that waits for other processes, and where
-//     [Config].WaitExitLimit or LockLimit is zero.
+//     [Core.Deadline]), except for a lease, for a stop that waits for other processes, for the grant of a [StepClaim],
+//     and where [Config].WaitExitLimit or LockLimit is zero.
 //
 // One goroutine in package node owns the Core. Other goroutines read the immutable [View].
 //
@@ -36,21 +36,24 @@
 // Shared state. report.go has what a node publishes, modeschange.go the form of its changes, and peerreport.go their
 // receipt. process.go and application.go derive one state from the reports of all nodes, which view*.go present to
 // readers. batch.go reconciles after events, and saved.go carries everything through an upgrade in place.
+// release07.go has what only the previous release needs or sends.
 //
 // Membership and election. node.go follows each node from its handshake to its loss, and availability.go covers nodes
-// that drain or leave. unresponsive.go and deafnodes.go cover peers whose links fail. fsm.go moves the cluster through
-// its nine states. The type election chooses the Master (election.go), and the nodes that vote for it (voters.go).
+// that drain or leave. unresponsive.go and deafnodes.go cover peers whose links fail, and oldernodes.go those whose
+// release is too old. fsm.go moves the cluster through its nine states. The type election chooses the Master
+// (election.go), and the nodes that vote for it (voters.go).
 //
 // Starting and stopping. Events only issue tickets (tickets.go): the requests of clients in request*.go and
 // sequence*.go, and elections, returning nodes and updates in autostarts.go. Package plan decides about each ticket
 // from the values in planinput.go, and starter.go carries out its verdicts. placement.go, numbered.go and together.go
 // choose the nodes, orders.go sends and receives the orders, and startprogress.go follows a start to its end.
-// stopper.go has the stops. takeover.go continues the sequences of a lost node. predict*.go play a request on a copy of
-// the Core.
+// stepclaims.go keeps two nodes from ordering one step. stopper.go has the stops, and dependents.go makes them obey
+// depends_on. takeover.go continues the sequences of a lost node.
+// predict*.go play a request on a copy of the Core.
 //
 // Desired state. records.go replicates what users have requested, and desired.go derives which processes should run.
 // done.go and downtime.go remember the past of a process, and missing.go explains why it does not run. recordstore.go
-// carries the records through a restart of all nodes.
+// carries the records through a restart of all nodes. successes.go decides whether a success satisfies depends_on.
 //
 // Failures and partitions. failure.go applies the strategies for lost processes and for the conflicts that
 // conflicts.go finds. The type freezer (freeze*.go) and quorum.go implement the two partition policies.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // Done records that a wait_exit program has exited as expected. The cluster remembers that even if the program's node
@@ -25,6 +26,13 @@ func (c *Core) isDone(p *proc) bool {
 	own := c.records.byName[p.ns]
 	wasForgotten := p.rules.StartSequence > 0 && (own.Intent == IntentFinished || own.WasDone) && p.neverStarted()
 	return wasForgotten || c.hasDoneRecord(p)
+}
+
+// owesRun reports whether a user's restart has asked for a step with the step_scope CLUSTER, and no run has begun since.
+// No failover repeats such a step, so a restart that has found no node must leave it due.
+func (c *Core) owesRun(p *proc) bool {
+	isLastCommandRestart := c.intentOf(p) != IntentStop && c.lastStop(p) == c.latestClock(p)
+	return p.isStep() && p.rules.Scope == rules.ClusterScope && isLastCommandRestart
 }
 
 // isFinishedState reports whether a process in the displayed state is down because it has succeeded. A STOPPED process
@@ -92,6 +100,9 @@ func (c *Core) mergeDone() {
 func (p *proc) isStep() bool {
 	return p.rules.WaitExit && p.rules.StartSequence > 0 && p.isManaged() && !p.isJob()
 }
+
+// IsStep reports whether the process is a wait_exit program in a start sequence.
+func (p *ProcessView) IsStep() bool { return p.description != nil && p.description.IsStep }
 
 // hasSucceeded reports whether the process has exited as expected. The receiver may be nil.
 func (p *ProcessInfo) hasSucceeded() bool { return p != nil && p.State == process.Exited && p.Expected }

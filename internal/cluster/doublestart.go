@@ -5,13 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
 // Each node handles the start requests of its own clients. If two nodes get the same request at the same
 // moment, both start the process before either learns of the other start. With conciliation_strategy USER, that
 // conflict would persist although no user intended it, so the nodes that ordered the starts resolve it. With
-// any other strategy, the Master resolves it.
+// any other strategy, the Master resolves it. For a step, stepclaims.go prevents the second start.
 
 // doubleStartWindow is how long a finished start is still checked for a concurrent start by another node.
 const doubleStartWindow = time.Second
@@ -58,6 +59,18 @@ func (c *Core) resolveDoubleStart(t *ticket) bool {
 	t.node = stays
 	t.isOrderedHere = false
 	return true
+}
+
+// followRemainingCopy moves a ticket to another copy of its process if the copy that it follows is being stopped. If
+// three nodes start a process at once, a ticket may have yielded to a copy that has to yield too.
+func (t *ticket) followRemainingCopy() {
+	if !t.hasStarted || t.isOrderedHere {
+		return
+	}
+	state := t.proc.infos[t.node].State
+	if up := t.proc.upNodes(); len(up) > 0 && (state == process.Stopping || state == process.Stopped) {
+		t.node = slices.MinFunc(up, byIdentifier)
+	}
 }
 
 func byIdentifier(a, b *node) int { return cmp.Compare(a.id.Identifier, b.id.Identifier) }

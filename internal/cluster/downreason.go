@@ -31,7 +31,7 @@ const (
 	HasLeft        DownKind = 3 // The node gave up its membership.
 	WasRevoked     DownKind = 4
 	WasLost        DownKind = 5
-	WasRefused     DownKind = 6 // The node failed the handshake, or its name is in use.
+	WasRefused     DownKind = 6 // The node failed the handshake, its release is too old, or its name is in use.
 	IsUnresponsive DownKind = 7 // Gossip sees the node, but its Report does not arrive.
 )
 
@@ -187,7 +187,6 @@ func (c *Core) deriveDownReason(n *node, fence bool) DownReason {
 	case n.shutdown != nil:
 		a.Kind = WasShutDown
 		a.By = n.shutdown.By
-	// Earlier releases announce their exit without further details.
 	case n.hasAnnouncedExit:
 		a.Kind = WasShutDown
 	case fence && n.lossReason != reasonFenced:

@@ -3,7 +3,6 @@ package cluster
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -153,8 +152,7 @@ func TestDownReasonNamesUser(t *testing.T) {
 	}
 }
 
-// TestDownReasonSurvivesRestore checks that down reasons survive Save and Restore. In a state from an earlier release,
-// a node that was in contact before counts as lost.
+// TestDownReasonSurvivesRestore checks that down reasons survive Save and Restore.
 func TestDownReasonSurvivesRestore(t *testing.T) {
 	l := operation(t, "", nil)
 	l.step(PeerLeft{"n2", "it is shutting down", true})
@@ -162,21 +160,17 @@ func TestDownReasonSurvivesRestore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]string{
-		string(data): "was shut down",
-		strings.ReplaceAll(string(data), `"absence"`, `"unknown"`): "is lost",
-	} {
-		var saved Saved
-		if err := json.Unmarshal([]byte(text), &saved); err != nil {
-			t.Fatal(err)
-		}
-		c, err := Restore(l.now, l.c.cfg, saved)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if v := c.View(); v.Instance("n2").DownReason.String() != want || v.Instance("n3").DownReason.Kind != Present {
-			t.Errorf("n2 %q, want %q; n3 %+v", v.Instance("n2").DownReason, want, v.Instance("n3").DownReason)
-		}
+	var saved Saved
+	if err := json.Unmarshal(data, &saved); err != nil {
+		t.Fatal(err)
+	}
+	c, err := Restore(l.now, l.c.cfg, saved)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "was shut down"
+	if v := c.View(); v.Instance("n2").DownReason.String() != want || v.Instance("n3").DownReason.Kind != Present {
+		t.Errorf("n2 %q, want %q; n3 %+v", v.Instance("n2").DownReason, want, v.Instance("n3").DownReason)
 	}
 }
 

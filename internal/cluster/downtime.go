@@ -22,12 +22,12 @@ type downtime struct {
 	IsRunForgotten bool `json:"run_forgotten,omitempty"`
 	// RemovedFrom is the identifier of the node of the last run if that node has removed the process, or "".
 	RemovedFrom string `json:"removed_from,omitempty"`
-	// ForgottenBy is the identifier of the node of the forgotten run. Releases up to 0.5 do not save it.
+	// ForgottenBy is the identifier of the node of the forgotten run.
 	ForgottenBy string `json:"forgotten_by,omitempty"`
 	// WasStopped is true if a user had stopped the forgotten run, so that it did not end with its node.
 	WasStopped bool `json:"was_stopped,omitempty"`
 	// WasAwaitingStart is true if a user had stopped the forgotten run and had also asked for a new start, as in a
-	// restart. Releases up to 0.6 do not save it.
+	// restart.
 	WasAwaitingStart bool `json:"was_awaiting_start,omitempty"`
 	// Args holds the extra arguments of the forgotten run.
 	Args string `json:"args,omitempty"`
@@ -55,7 +55,7 @@ func (c *Core) trackDowntime(p *proc, n *node, old, info *ProcessInfo) {
 		}
 	case p.hasOwnCopy():
 	case old == nil:
-		if slices.Contains(n.modes.Updating, p.app.name) && slices.Contains(c.eligibleNodes(p), n) {
+		if slices.Contains(n.modes.Updating, p.app.name) && (slices.Contains(c.eligibleNodes(p), n) || c.isStopUndone(p)) {
 			c.markDue(p)
 			p.downtime.IsCreated = true
 		}
@@ -146,10 +146,11 @@ func (d *downtime) clearDue() {
 // hasFailedByItself reports whether the last run of a process, whose status is last, has failed on a node that still
 // reports the failure. The failure of a premature step does not count.
 func (p *proc) hasFailedByItself(last *ProcessInfo) bool {
-	return last.crashed() && !last.hasEndedWithNode() && !p.downtime.IsRunForgotten && !p.downtime.IsPremature
+	return last.crashed() && !last.HasEndedWithNode() && !p.downtime.IsRunForgotten && !p.downtime.IsPremature
 }
 
-func (p *ProcessInfo) hasEndedWithNode() bool {
+// HasEndedWithNode reports whether the process is down because its node was lost or is shutting down.
+func (p *ProcessInfo) HasEndedWithNode() bool {
 	return p.SpawnErrKind == process.SpawnErrNodeLost || p.EndsWithNode
 }
 

@@ -111,34 +111,14 @@ func TestTerms(t *testing.T) {
 	}
 }
 
-// If a node runs release 0.5 or older, a busy Master delays the admission of another Master. Until then, the two must
-// not raise their terms against each other. The simulations cannot show this, because all their nodes run the current
-// release.
-func TestMasterOutbidsOnlyItsFollowers(t *testing.T) {
-	const text = `<application name="shop"><programs><program name="web"/></programs></application>`
-	l := operation(t, text, nil, "shop:web")
-	l.step(PeerLeft{Identifier: "n3"})
-	withoutN3 := l.modes(Operation, "n1")
-	withoutN3.Instances["n3"] = InstanceStopped
-	l.peerModes("n2", withoutN3)
-	l.ask(StartProcesses{Namespec: "shop:web"})
-	term := l.c.self.modes.Term
-
-	l.step(PeerJoined{Identity: Identity{Identifier: "n3", Nick: "n3"}})
-	rival := l.report("n3", "shop:web")
-	rival.Modes = l.modes(Operation, "n3")
-	rival.Modes.Term = term + 5
-	l.step(PeerReport{Report: rival})
-	l.wait(time.Second)
-	l.wantState(Operation)
-	if got := l.c.self.modes.Term; got != term {
-		t.Errorf("beside another Master, the term is %d, want %d", got, term)
-	}
-
-	withoutN3.Term = term + 9
-	l.peerModes("n2", withoutN3)
-	if got := l.c.self.modes.Term; got != term+10 {
-		t.Errorf("beside a follower in term %d, the term is %d, want %d", term+9, got, term+10)
+// A follower with a higher term would reject every order of its Master.
+func TestMasterOutbidsItsFollowers(t *testing.T) {
+	l := operation(t, "", nil)
+	ahead := l.modes(Operation, "n1")
+	ahead.Term += 9
+	l.peerModes("n2", ahead)
+	if got := l.c.self.modes.Term; got != ahead.Term+1 {
+		t.Errorf("beside a follower in term %d, the term is %d, want %d", ahead.Term, got, ahead.Term+1)
 	}
 }
 
@@ -248,7 +228,7 @@ func TestMasterLost(t *testing.T) {
 	}
 }
 
-// TestNewcomers checks that new nodes wait while any node has jobs, and then trigger an election.
+// TestNewcomers checks that a new node triggers an election at once, even while another node has jobs.
 func TestNewcomers(t *testing.T) {
 	l := operation(t, "", nil)
 	l.step(PeerLeft{Identifier: "n3", Reason: "gone"})
@@ -256,12 +236,6 @@ func TestNewcomers(t *testing.T) {
 	busy.Stopping = true
 	l.peerModes("n2", busy)
 	l.join("n3")
-	l.wantState(Operation)
-	if s := l.c.byID["n3"].state; s != InstanceChecked {
-		t.Errorf("n3 is %s", s)
-	}
-	busy.Stopping = false
-	l.peerModes("n2", busy)
 	l.wantState(Election)
 	if s := l.c.byID["n3"].state; s != InstanceRunning {
 		t.Errorf("n3 is %s", s)

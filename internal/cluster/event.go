@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -20,6 +21,7 @@ type Timer struct{}
 type PeerJoined struct {
 	Identity Identity
 	Run      string
+	Version  string
 }
 
 // PeerLeft reports that gossip has lost a node. Ended is true if the node announced its exit.
@@ -29,8 +31,8 @@ type PeerLeft struct {
 }
 
 // PeerUnresponsive reports why the Report of a peer cannot be fetched although gossip sees the peer. RejectsUs
-// is true if the peer does not know the local node. ReceivesUs is true if the peer does receive the updates of
-// the local node.
+// is true if the peer does not know the local node, or follows another run of it. ReceivesUs is true if the peer does
+// receive the updates of the local node.
 type PeerUnresponsive struct {
 	Identifier, Reason    string
 	RejectsUs, ReceivesUs bool
@@ -47,7 +49,11 @@ type PeerLinkCut struct{ Identifier string }
 
 // NameTaken reports that another node uses the name of the local node. Here is the local address, and There is
 // the address of the other node. There is empty when the name is free again.
-type NameTaken struct{ Here, There string }
+type NameTaken struct {
+	Here, There string
+	// IsConfirmed is true if the other node has responded, and is not only known from gossip.
+	IsConfirmed bool
+}
 
 // PeerReport delivers the full Report of a peer, when its update stream starts or could not be resumed.
 type PeerReport struct{ Report Report }
@@ -140,6 +146,10 @@ type OrderFailed struct {
 	Lost bool
 	// AlreadyStarted is true if the peer rejected a start because the process is already up on that peer.
 	AlreadyStarted bool
+	// NotRunning is true if the peer rejected a stop because the process does not run on that peer.
+	NotRunning bool
+	// Overtaken is true if the peer rejected a start because it knows of a user's later stop.
+	Overtaken bool
 }
 
 // OrderReceived delivers an order that is addressed to the local node. The Core responds with an Execute
@@ -209,6 +219,8 @@ type Execute struct {
 type Refuse struct {
 	ID     uint64
 	Reason string
+	// Overtaken is the value for OrderFailed.Overtaken.
+	Overtaken bool
 }
 
 // Reply is the response to the client request with the same ID. Err is nil or a *RequestError.
@@ -324,7 +336,7 @@ type Order struct {
 	// must not carry out an expired order. Zero means that the order never expires.
 	Until float64 `json:"until,omitempty"`
 	// Epoch is the run of the receiver for which a StartProcess is meant, or "". A later run refuses the order, because
-	// the sender starts the process elsewhere once it notices the restart. Earlier releases ignore it.
+	// the sender starts the process elsewhere once it notices the restart.
 	Epoch string `json:"epoch,omitempty"`
 	// Again marks a stop as the first half of a restart. The receiver remembers the pending start in case the
 	// sender is lost.
@@ -337,12 +349,24 @@ type Order struct {
 	Strategy rules.StartingStrategy `json:"strategy"`
 	// Assignment is set only for the action AddReplica.
 	Assignment *Assignment `json:"assignment,omitempty"`
-	// Succession is set if a restart or a move stops a replica with a domain. Earlier releases ignore it.
+	// Succession is set if a restart or a move stops a replica with a domain.
 	Succession Succession `json:"succession,omitempty"`
-	// Stop is the record of the user's stop that the order carries out, if another node is starting the process. The
-	// order may arrive before the sender's records, and the end of the process must not let that node continue a
-	// sequence which the user has withdrawn. Releases up to 0.5 ignore it.
+	// Stamp is set for a StartProcess. It is the clock of the latest Record for the process that the sender knows.
+	Stamp int64 `json:"stamp,omitempty"`
+	// Stop is the record of the user's stop that the order carries out. The order may arrive before the sender's
+	// records, and the end of the process must neither count as another stop, nor let a withdrawn sequence continue.
 	Stop *Record `json:"stop,omitempty"`
+	// Dependents lists the runs that depend on the process to stop, and whose own stops are due. See dependents.go.
+	// It is a pointer, which is nil for an empty list, so that orders stay comparable.
+	Dependents *[]dependency.Run `json:"dependents,omitempty"`
+}
+
+// DueDependents returns the list in Dependents.
+func (o Order) DueDependents() []dependency.Run {
+	if o.Dependents == nil {
+		return nil
+	}
+	return *o.Dependents
 }
 
 // Cause describes why a process is started or stopped, and which client requested that.
@@ -374,7 +398,7 @@ const (
 	ByConflict CauseKind = 3
 	// ByDrain means that the process moves because its node is being drained.
 	ByDrain CauseKind = 4
-	// ByRollout means a roll-out's StartMissing request. Earlier releases treat this value like ByRequest.
+	// ByRollout means a roll-out's StartMissing request.
 	ByRollout CauseKind = 5
 	// ByScale means that the Master gives a program the number of replicas that it should have.
 	ByScale CauseKind = 6

@@ -207,8 +207,9 @@ func TestRepairIsLost(t *testing.T) {
 		}
 	}
 
-	// An election drops the repair job.
+	// An election after a suspension drops the repair job.
 	l := startGroup(t)
+	l.resumeFromSuspension()
 	l.peerModes("n2", l.modes(Election, "").with("n3", InstanceStopped))
 	l.wantState(Election)
 	if got := l.c.Report().Modes.Lost; len(got) != 1 {
@@ -311,6 +312,7 @@ func TestMasterTakesOverPendingStarts(t *testing.T) {
 	if got := pendingStarts(l); !slices.Equal(got, both) {
 		t.Errorf("tells of %q", got)
 	}
+	l.resumeFromSuspension()
 	l.peerModes("n2", l.modes(Election, ""))
 	if got := l.answer(l.asked); got != "STILL_RUNNING: processes=['shop:db', 'shop:web']" {
 		t.Errorf("the client hears %s", got)

@@ -93,7 +93,7 @@ func (c *choices) event(l *lab) Event {
 		case 2:
 			ev.Delta.Modes = &modes
 		case 3:
-			ev.Delta.Instance = &SeenInstance{nick, modes.Instances[nick]}
+			ev.Delta.ModesChange = &ModesChange{Instances: map[string]InstanceState{nick: modes.Instances[nick]}}
 		case 4:
 			switch availability, locks := Availability(c.next(7)), []string{ns.Group}[:c.next(2)]; c.next(3) {
 			case 0:

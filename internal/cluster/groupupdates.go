@@ -27,8 +27,9 @@ func (LocalGroupStop) event()   {}
 func (LocalGroupUpdate) event() {}
 
 const (
-	// removalTimeout is how long after the stop of a group its removal still counts as a part of the same update.
-	removalTimeout = 30 * time.Second
+	// RemovalTimeout is how long after the stop of a group its removal still counts as a part of the same update,
+	// which undoes the stop. It counts from the end of the stop, for programs with rules and for replicas alike.
+	RemovalTimeout = 30 * time.Second
 	// additionTimeout is how long after that removal the Master waits for the group to be added again.
 	additionTimeout = tickPeriod
 )
@@ -36,7 +37,7 @@ const (
 func (c *Core) handleLocalGroupStop(group string) {
 	c.endGroupStop(group)
 	if app := c.byApp[group]; app != nil && app.rules.Managed {
-		c.groupStops[group] = c.now.Add(removalTimeout)
+		c.groupStops[group] = c.now.Add(RemovalTimeout)
 		c.beginUpdate(group)
 	}
 }
@@ -47,6 +48,7 @@ func (c *Core) handleLocalGroupUpdate(ev LocalGroupUpdate) {
 		c.endUpdate(ev.Group)
 	case c.cfg.Rules.Application(ev.Group, c.cfg.Starting).Managed:
 		c.endGroupStop(ev.Group)
+		c.undoSpreadStop(ev.Group)
 		c.beginUpdate(ev.Group)
 	}
 }
@@ -79,12 +81,18 @@ func (c *Core) endGroupStop(group string) {
 	}
 }
 
-// recordUserStop records that a user has stopped a process on the node n.
-func (c *Core) recordUserStop(p *proc, n *node) {
+// newLocalStop returns the record for a user's stop of a process through the local node.
+func (c *Core) newLocalStop(p *proc) Record {
 	_, isGroupStop := c.groupStops[p.app.name]
 	r := c.newRecord(p.ns, IntentStop)
-	r.IsTentative = isGroupStop && n == c.self && c.intentOf(p).wantsRun() && !p.runsOnce()
-	c.publishRecord(r)
+	r.IsTentative = isGroupStop && (c.runsAfterUpdate(p) || c.records.byName[p.ns].IsTentative)
+	return r
+}
+
+// runsAfterUpdate reports whether a process should run again after an update that is about to stop it.
+func (c *Core) runsAfterUpdate(p *proc) bool {
+	isInterruptedTask := p.runsOnce() && !p.isDown() // An update must not run it again.
+	return c.intentOf(p).wantsRun() && !isInterruptedTask
 }
 
 // resolveTentativeStops replaces the local node's tentative stops in a group with the given intent. The new records
@@ -114,13 +122,23 @@ func (c *Core) resolveTentativeStops(group string, intent Intent) {
 // expireGroupStops ends the group stops that the next call of an update has not followed in time. The timeout counts
 // from the exit of the last process.
 func (c *Core) expireGroupStops() {
+	c.expireSpreadStops()
 	isStopping := func(p *proc) bool { return p.infos[c.self] != nil && p.infos[c.self].State == process.Stopping }
 	for _, group := range sortedKeys(c.groupStops) {
 		switch app := c.byApp[group]; {
 		case app != nil && slices.ContainsFunc(app.procs, isStopping):
-			c.groupStops[group] = c.now.Add(removalTimeout)
+			c.groupStops[group] = c.now.Add(RemovalTimeout)
 		case c.now.After(c.groupStops[group]):
 			c.endGroupStop(group)
 		}
 	}
+}
+
+func (c *Core) handleLocalRemoved(ns process.Namespec) {
+	if p := c.find(ns); p != nil && !p.isReplica {
+		c.undoGroupStop(ns.Group)
+	}
+	c.trackLocalStep(ns, nil)
+	c.share(Delta{Removed: &ns})
+	c.removeProcess(c.self, ns)
 }

@@ -28,9 +28,9 @@ func (c *Core) lacksHostStep(n *node, step *proc) bool {
 	isPrepared := func(m *node) bool { return m.sharesMachine(n) && step.infos[m].hasSucceeded() }
 	runsLaterProcess := func(app *application) bool {
 		isLaterApplication := plan.Position(app.rules.StartSequence) > plan.Position(step.app.rules.StartSequence)
-		return app.rules.Managed && slices.ContainsFunc(app.unreplicated(), func(p *proc) bool {
-			isLaterInSequence := app == step.app && p.startsAfter(step)
-			return p.runsOn(n) && (isLaterApplication || isLaterInSequence)
+		return app.rules.Managed && slices.ContainsFunc(app.procs, func(p *proc) bool {
+			isLaterInSequence := app == step.app && (p.isReplica || p.startsAfter(step))
+			return p.runsOn(n) && (isLaterApplication && !p.isReplica || isLaterInSequence)
 		})
 	}
 	return !slices.ContainsFunc(c.runningNodes(), isPrepared) && slices.ContainsFunc(c.apps, runsLaterProcess)

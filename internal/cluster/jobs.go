@@ -137,7 +137,6 @@ func (c *Core) loseJobs(gone []*node) {
 	for _, n := range gone {
 		c.markSurplusStarts(n)
 		c.releasePins()
-		c.recordMissedStops(n)
 		c.moveTogether(n)
 		c.relocateStarts(n)
 		c.loseOrders(n, nil)

@@ -534,7 +534,7 @@ func TestOrderHasAnEnd(t *testing.T) {
 	if l.delta("n2", Delta{Tick: &Tick{Mono: 5005}}); taken() {
 		t.Error("taken because of a tick that is as late")
 	}
-	// Some releases send orders without an expiry.
+	// An order to read the rules has no expiry.
 	o.Until = 0
 	if !taken() {
 		t.Error("refused without an end")

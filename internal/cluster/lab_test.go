@@ -115,6 +115,7 @@ func (l *lab) report(nick string, programs ...string) Report {
 		Seq:      10,
 		Options:  l.c.sharedOptions(),
 		Modes:    l.modes(Synchronization, "n1"),
+		Replicas: &ReplicaReport{Budget: &BudgetReport{}},
 	}
 	for _, name := range programs {
 		r.Processes = append(r.Processes, stopped(name))
@@ -124,6 +125,8 @@ func (l *lab) report(nick string, programs ...string) Report {
 
 func (l *lab) modes(s State, master string) Modes {
 	m := Modes{State: s, Master: master, Term: l.c.self.modes.Term, Instances: map[string]InstanceState{}}
+	m.Protocol = CurrentProtocol
+	m.HasOperated = s.isOperating()
 	for _, n := range l.c.nodes {
 		m.Instances[n.id.Identifier] = InstanceRunning
 	}
@@ -188,6 +191,16 @@ func (l *lab) info(nick string, info ProcessInfo) []Effect {
 	}
 	return l.delta(nick, Delta{Process: &info})
 }
+
+// peerRecord delivers the record that a peer writes when a user starts or stops one of its processes.
+func (l *lab) peerRecord(nick, namespec string, intent Intent) {
+	l.t.Helper()
+	r := Record{Name: process.ParseNamespec(namespec), Intent: intent, Clock: l.c.cfg.Clock.Latest() + 1, Node: nick}
+	l.delta(nick, Delta{Records: []Record{r}})
+}
+
+// resumeFromSuspension makes n1 a node that has just been suspended, whose jobs therefore end in an election.
+func (l *lab) resumeFromSuspension() { l.c.resumedAt = l.now }
 
 // crash makes a process exit unexpectedly.
 func (l *lab) crash(nick, namespec string) {

@@ -20,7 +20,7 @@ func (p *ProcessInfo) AsLeftover() ProcessInfo {
 	return info
 }
 
-// withoutRun returns the status of a leftover that has ended. Every release reads it as a process that was never started.
+// withoutRun returns the status of a leftover that has ended. It reads as a process that was never started.
 func (p *ProcessInfo) withoutRun() ProcessInfo {
 	info := *p
 	info.IsLeftover = false

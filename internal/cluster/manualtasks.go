@@ -16,7 +16,7 @@ type RunPolicy string
 
 // The values of RunPolicy.
 const (
-	RunUnspecified RunPolicy = ""       // Neither other policy applies, or the node runs an earlier release.
+	RunUnspecified RunPolicy = ""       // Neither other policy applies.
 	RunAlways      RunPolicy = "always" // The program has autostart=true or autorestart=true.
 	RunOnce        RunPolicy = "once"   // The program has autostart=false and autorestart=false.
 )
@@ -78,8 +78,9 @@ func (v *View) MissingForRollout() []Missing {
 }
 
 // SkipsTask reports whether name is a manual task that a start or restart of its whole application skips. name may be a
-// process, a replica or a replicated program. All interfaces follow this rule, apart from Supervisor's "all" and
-// "group:*". A task that has the same name as its group is not skipped, because the request then names the task too.
+// process, a replica or a replicated program. All interfaces follow this rule, apart from Supervisor's "group:*",
+// and "all" for a task without replicas. A task that has the same name as its group is not skipped, because the request
+// then names the task too.
 func (v *View) SkipsTask(name process.Namespec) bool {
 	if program, _ := v.FindReplicas(name); program != nil {
 		return program.IsSkippedTask()

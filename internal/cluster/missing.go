@@ -187,7 +187,7 @@ func (v *View) isRepairing(p *ProcessView) bool {
 		case n.State == InstanceChecked:
 			return true
 		case n.State != InstanceRunning:
-		case n.Modes.worksOn(p.Namespec.Group):
+		case slices.Contains(n.Modes.Jobs, p.Namespec.Group):
 			return true
 		case info != nil && (info.WillRestart || info.State == process.Stopping || info.waitsBriefly()):
 			return true
@@ -219,13 +219,4 @@ func (v *View) isRegrouping(master *InstanceView) bool {
 // does not qualify, because another host may hold it forever.
 func (p *ProcessInfo) waitsBriefly() bool {
 	return p.WaitsForOthers && p.BlockedBy == "" && p.WaitKind != process.WaitForAddress
-}
-
-// worksOn reports whether the node has jobs for an application. An earlier release does not name the applications, so
-// any of its jobs counts.
-func (m *Modes) worksOn(application string) bool {
-	if len(m.Jobs) == 0 {
-		return m.Starting || m.Stopping
-	}
-	return slices.Contains(m.Jobs, application)
 }

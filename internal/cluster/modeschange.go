@@ -26,6 +26,8 @@ type ModesChange struct {
 	Jobs          ListChange[string]           `json:"jobs,omitempty"`
 	Done          ListChange[Done]             `json:"done,omitempty"`
 	ReplacedSteps ListChange[process.Namespec] `json:"replaced_steps,omitempty"`
+	StepClaims    ListChange[StepClaim]        `json:"step_claims,omitempty"`
+	StepGrants    ListChange[StepClaim]        `json:"step_grants,omitempty"`
 	Updating      ListChange[string]           `json:"updating,omitempty"`
 	Left          ListChange[string]           `json:"left,omitempty"`
 	Deaf          ListChange[string]           `json:"deaf,omitempty"`
@@ -43,6 +45,8 @@ func diffModes(a, b *Modes) *ModesChange {
 		Jobs:          diffLists(a.Jobs, b.Jobs),
 		Done:          diffLists(a.Done, b.Done),
 		ReplacedSteps: diffLists(a.ReplacedSteps, b.ReplacedSteps),
+		StepClaims:    diffLists(a.StepClaims, b.StepClaims),
+		StepGrants:    diffLists(a.StepGrants, b.StepGrants),
 		Updating:      diffLists(a.Updating, b.Updating),
 		Left:          diffLists(a.Left, b.Left),
 		Deaf:          diffLists(a.Deaf, b.Deaf),
@@ -83,6 +87,8 @@ func (c *ModesChange) applyExceptInstances(m Modes) (_ Modes, ok bool) {
 		c.Jobs.applyTo(&m.Jobs) &&
 		c.Done.applyTo(&m.Done) &&
 		c.ReplacedSteps.applyTo(&m.ReplacedSteps) &&
+		c.StepClaims.applyTo(&m.StepClaims) &&
+		c.StepGrants.applyTo(&m.StepGrants) &&
 		c.Updating.applyTo(&m.Updating) &&
 		c.Left.applyTo(&m.Left) &&
 		c.Deaf.applyTo(&m.Deaf) &&
@@ -113,12 +119,6 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 		return d.ModesChange.apply(old)
 	case d.Modes != nil:
 		return *d.Modes, true
-	case d.Instance != nil:
-		return old.with(d.Instance.Identifier, d.Instance.State), true
-	case d.ResolvedStarts != nil:
-		old.PendingStarts = slices.DeleteFunc(slices.Clone(old.PendingStarts),
-			func(ns process.Namespec) bool { return slices.Contains(d.ResolvedStarts, ns) })
-		return old, true
 	}
 	return old, false
 }
@@ -134,6 +134,8 @@ func (m *Modes) copyStatus(from *Modes) {
 	m.Term = from.Term
 	m.Protocol = from.Protocol
 	m.HasOperated = from.HasOperated
+	m.HoldsStopOfAll = from.HoldsStopOfAll
+	m.FollowsKill = from.FollowsKill
 }
 
 // hasStatusOf compares the fields that copyStatus copies.
@@ -146,7 +148,9 @@ func (m *Modes) hasStatusOf(other *Modes) bool {
 		m.Stopping == other.Stopping &&
 		m.Term == other.Term &&
 		m.Protocol == other.Protocol &&
-		m.HasOperated == other.HasOperated
+		m.HasOperated == other.HasOperated &&
+		m.HoldsStopOfAll == other.HoldsStopOfAll &&
+		m.FollowsKill == other.FollowsKill
 }
 
 // hasObservationsOf compares the fields that every node updates when any node or process changes.
@@ -163,6 +167,8 @@ func (m *Modes) hasDecisionsOf(other *Modes) bool {
 		slices.Equal(m.PendingStops, other.PendingStops) &&
 		slices.Equal(m.Jobs, other.Jobs) &&
 		slices.Equal(m.ReplacedSteps, other.ReplacedSteps) &&
+		slices.Equal(m.StepClaims, other.StepClaims) &&
+		slices.Equal(m.StepGrants, other.StepGrants) &&
 		slices.Equal(m.Updating, other.Updating) &&
 		slices.Equal(m.Left, other.Left) &&
 		slices.Equal(m.Deaf, other.Deaf) &&

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // handleNameTaken suspends the local node while another node uses its name, because the peers' data under that
@@ -14,6 +16,35 @@ func (c *Core) handleNameTaken(ev NameTaken) {
 		reason = fmt.Sprintf("its name is in use by the node at %s; its own address is %s", ev.There, ev.Here)
 	}
 	c.setSuspended(reason)
+	c.isClone = ev.IsConfirmed && c.suspendReason != ""
+	for _, app := range c.apps {
+		for _, p := range app.procs {
+			c.stopOnClone(p.ns)
+		}
+	}
+}
+
+// stopOnClone stops a local replica or managed process while another host owns the node's name. A clone that was cut
+// off has started such processes, and no Master will see them. A step may finish, and a user's own start stays.
+func (c *Core) stopOnClone(ns process.Namespec) {
+	if !c.isClone {
+		return
+	}
+	p := c.find(ns)
+	if p == nil || p.infos[c.self] == nil {
+		return
+	}
+	order := Order{Namespec: ns, Cause: Cause{Kind: ByConflict}}
+	switch info := p.infos[c.self]; {
+	case info.IsReplica && !info.Replica.IsLeaving:
+		order.Action = RemoveReplica
+		c.sendOrder(c.self, order)
+		c.replicas.acceptReplicaOrder(order)
+	case info.IsReplica, !p.isManaged(), p.rules.WaitExit, info.Origin == OriginUser:
+	case info.State.IsRunning():
+		order.Action = StopProcess
+		c.sendOrder(c.self, order)
+	}
 }
 
 // setSuspended takes the local node out of the cluster for the given reason, or lets it rejoin if the reason is
@@ -91,3 +122,6 @@ func (c *Core) releaseNick(gone *node) {
 		}
 	}
 }
+
+// IsSuspended reports whether the local node stays out of its cluster because another node has its name or its nick.
+func (v *View) IsSuspended() bool { return v.Self.State == InstanceStopped && v.Self.Problem != "" }

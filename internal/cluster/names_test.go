@@ -1,6 +1,10 @@
 package cluster
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
 
 // TestSameNick checks that of two discovered nodes with the same nick, the node that started first keeps the
 // nick, in any order of discovery. When that node is gone, the other gets the nick.
@@ -56,4 +60,30 @@ func TestNameTaken(t *testing.T) {
 	if l.c.self.state != InstanceRunning || l.c.View().Self.Problem != "" {
 		t.Errorf("it is %s: %s", l.c.self.state, l.c.View().Self.Problem)
 	}
+}
+
+// TestCloneStopsItsCopies checks that a clone stops what the cluster or the configuration has started there, but only
+// once its original has responded.
+func TestCloneStopsItsCopies(t *testing.T) {
+	const shop = `<application name="shop"><programs>
+		<program name="migrate"><wait_exit>true</wait_exit></program></programs></application>`
+	l := operation(t, shop, nil, "shop:db", "shop:late", "shop:byhand", "shop:migrate", "plain:plain")
+	run := func(name string, origin Origin) {
+		info := stopped(name)
+		info.State, info.Origin = process.Running, origin
+		l.step(LocalProcess{Info: info})
+	}
+	run("shop:db", OriginCluster)
+	run("shop:migrate", OriginCluster)
+	run("shop:byhand", OriginUser)
+	run("plain:plain", OriginNode)
+	l.step(NameTaken{Here: "10.0.0.9:1", There: "10.0.0.1:1"})
+	l.wantOrders()
+	l.step(NameTaken{Here: "10.0.0.9:1", There: "10.0.0.1:1", IsConfirmed: true})
+	l.wantOrders("stop_process shop:db on n1")
+	run("shop:late", OriginNode)
+	l.wantOrders("stop_process shop:late on n1")
+	l.step(NameTaken{})
+	run("shop:db", OriginCluster)
+	l.wantOrders()
 }

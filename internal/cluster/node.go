@@ -83,7 +83,7 @@ type node struct {
 	forced    []Forced
 	// locks lists the applications that hold an update lock on the node.
 	locks []string
-	// coreIdentifiers is the node's core_identifiers option, or nil if the node does not send it.
+	// coreIdentifiers is the node's core_identifiers option, or nil if it is not known.
 	coreIdentifiers []string
 	availability    Availability
 	// shutdown is nil unless the node has announced its shutdown or restart.
@@ -96,8 +96,10 @@ type node struct {
 	ingress *IngressReport
 	// dataMarks holds the marks of sticky apps, by app. It outlasts the loss of the node.
 	dataMarks map[string]sticky.Mark
-	// knowsDataMarks is false if the node runs a release without sticky apps.
-	knowsDataMarks bool
+	// stopOfAllAt is when the local node learned of the "stop all" that holds on the node. It is zero if none holds.
+	stopOfAllAt time.Time
+	// hasReported is false until the node has sent a report.
+	hasReported bool
 
 	// isDiscovered is true if the node is not in supvisors_list. The nick then comes from the node's Report.
 	isDiscovered bool
@@ -107,6 +109,8 @@ type node struct {
 	hasJoined bool
 	// isInGossip is true while the gossip protocol sees the node as alive.
 	isInGossip bool
+	// version is the version that the node advertises in gossip. It is "" for the local node.
+	version string
 	// isSuspected is the value of the last PeerSuspected event since gossip saw the node join.
 	isSuspected bool
 	// deafDeadline is when the node counts as lost if it stays deaf, or zero. See deafnodes.go.
@@ -335,9 +339,10 @@ func (c *Core) handlePeerJoined(ev PeerJoined) {
 		return
 	}
 	n.isInGossip = true
+	n.version = ev.Version
 	n.isSuspected = false
 	if n.state == InstanceStopped {
-		if n.contact != contactUnresponsive {
+		if n.contact != contactUnresponsive && !n.isOlder() {
 			c.setInstance(n, InstanceChecking)
 		}
 	} else if ev.Run != "" && n.epoch != "" && ev.Run != n.epoch {
@@ -356,6 +361,9 @@ func (c *Core) handlePeerLeft(ev PeerLeft) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self {
 		return
+	}
+	if n.isOlder() && !n.isRevoked {
+		c.setDownReason(n, DownReason{Kind: WasLost, Reason: ev.Reason, WasRunning: n.downReason.WasRunning})
 	}
 	n.isInGossip = false
 	c.forgetDeafness(n)

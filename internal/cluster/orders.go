@@ -3,7 +3,6 @@ package cluster
 import (
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/lib/legacy"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -27,7 +26,7 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 		c.handleStartRefused(p, n, ev)
 	// A refusal with NOT_RUNNING has arrived before the event that reports the stop of the process, or before the
 	// notification that the node has restarted. A node that shuts down stops all its processes by itself.
-	case o.Action == StopProcess && !legacy.IsNotRunning(ev.Reason) && n.shutdown == nil:
+	case o.Action == StopProcess && !ev.NotRunning && n.shutdown == nil:
 		c.handleStopRefused(p, n, ev)
 	}
 }
@@ -39,7 +38,15 @@ func (c *Core) handleStartRefused(p *proc, n *node, ev OrderFailed) {
 	if !isOrderedThere || isRunningThere {
 		return
 	}
-	if !c.repeatsInNewTerm(&t.delivery, ev.Order) {
+	switch {
+	case ev.Overtaken:
+		// The records that have arrived since the order decide. Without any, the stop is still on its way.
+		isStopped := t.isWithdrawn || c.latestClock(p) == ev.Order.Stamp
+		t.returnToWaiting()
+		if isStopped {
+			c.withdrawForUser(t)
+		}
+	case !c.repeatsInNewTerm(&t.delivery, ev.Order):
 		c.failStart(t, ev.Reason)
 	}
 }
@@ -110,6 +117,11 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 	switch o.Action {
 	case AddReplica, StopReplica, RemoveReplica:
 		c.replicas.acceptReplicaOrder(o)
+	case StartProcess:
+		if !c.admitStart(o) {
+			c.emit(Refuse{ID: ev.ID, Reason: "a user has stopped the process since", Overtaken: true})
+			return
+		}
 	case StopProcess:
 		c.mergeOrderedStop(o)
 		if p := c.find(o.Namespec); p != nil {
@@ -182,6 +194,11 @@ func (c *Core) sendOrder(to *node, o Order) {
 	o.Term = c.currentTerm()
 	if o.Until == 0 {
 		o.Until = c.self.monotonicAt(c.now.Add(orderMargin))
+	}
+	if o.Action.Stops() {
+		if runs := c.listDueDependents(to, o.Namespec); runs != nil {
+			o.Dependents = &runs
+		}
 	}
 	if verb := orderVerbs[o.Action]; verb != "" {
 		c.log(Info, "process %s requested to %s on %s", o.Namespec, verb, to)

@@ -50,9 +50,12 @@ func (c *Core) mayLeavePin(p *proc) bool {
 }
 
 // failsOver reports whether the cluster starts the process on another node when its node is lost.
-func (p *proc) failsOver() bool {
-	strategy := p.rules.RunningFailure
+func (p *proc) failsOver() bool { return hasFailover(p.rules) }
+
+// hasFailover reports whether the rules of a process ask for its start on another node when its node is lost.
+func hasFailover(r rules.Program) bool {
+	strategy := r.RunningFailure
 	isRestarted := strategy == rules.RunningFailureRestartProcess ||
-		(strategy == rules.RunningFailureRestartApplication && p.rules.StartSequence > 0)
-	return isRestarted && p.rules.Partition != rules.Freeze
+		(strategy == rules.RunningFailureRestartApplication && r.StartSequence > 0)
+	return isRestarted && r.Partition != rules.Freeze
 }

@@ -231,7 +231,7 @@ func (c *Core) possibleNodes(p *proc) []*node {
 // placeStart returns the node for a ticket, or nil and the reasons. It prefers the hosts that wait for no step.
 func (c *Core) placeStart(t *ticket, obstacles []plan.Obstacle) (*node, rejections) {
 	p, j := t.proc, t.proc.app.startJob
-	untried := combineFilters(triedFilter(t), barredFilter(obstacles))
+	untried := combineFilters(triedFilter(t), barredFilter(obstacles), c.stopOfAllFilter(t))
 	if t.isForHost() {
 		// The host may be that of a later application, so the home of the step's own application does not matter.
 		t.node = nil

@@ -8,7 +8,8 @@ import (
 )
 
 // A process awaits a planned return if it is down because users have drained or shut down every node that may run it,
-// or if it waits for such a process. This file decides that. It only delays alerts, and changes no start or stop.
+// or if it waits for such a process or for a slow start (see slowstarts.go). This file decides that. It only delays
+// alerts, and changes no start or stop.
 
 // returnResults caches the results of awaitsReturn during one query. Without the cache, a chain of dependencies would
 // take exponential time, because every node may report the same dependency.
@@ -45,7 +46,7 @@ func (v *View) HasRegainedNode(p *ProcessView) bool {
 // AwaitsPlannedReturn reports whether a process, or a program with replicas, awaits a planned return. The view should
 // have its verdicts.
 func (v *View) AwaitsPlannedReturn(name process.Namespec) bool {
-	return slices.ContainsFunc(v.Instances, (*InstanceView).IsTakenAway) && v.awaitsReturn(name, returnResults{})
+	return v.awaitsReturn(name, returnResults{})
 }
 
 func (v *View) awaitsReturn(name process.Namespec, results returnResults) bool {
@@ -69,7 +70,11 @@ func (v *View) computeAwaitsReturn(name process.Namespec, results returnResults)
 	if len(p.Running) == 0 && v.hasOnlyNodesTakenAway(p) {
 		return true
 	}
-	if verdict := v.Verdict(p); verdict.Reason == plan.Halted && verdict.Blocker != nil {
+	verdict := v.Verdict(p)
+	if awaitsSlowPredecessor(p, verdict) {
+		return true
+	}
+	if verdict.Reason == plan.Halted && verdict.Blocker != nil {
 		return v.awaitsReturn(verdict.Blocker.Name, results)
 	}
 	return slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return v.dependencyAwaitsReturn(at.Info, results) })
@@ -86,9 +91,13 @@ func (v *View) hasOnlyNodesTakenAway(p *ProcessView) bool {
 	return len(nodes) > 0 && !slices.ContainsFunc(nodes, isAvailable)
 }
 
-// dependencyAwaitsReturn reports whether a dependency that awaits a planned return blocks a process. info may be nil.
+// dependencyAwaitsReturn reports whether a process waits for a dependency that awaits a planned return, or that
+// starts slowly. info may be nil.
 func (v *View) dependencyAwaitsReturn(info *ProcessInfo, results returnResults) bool {
-	return info != nil && info.BlockedBy != "" && v.awaitsReturn(process.ParseNamespec(info.BlockedBy), results)
+	if info != nil && info.BlockedBy != "" {
+		return v.awaitsReturn(process.ParseNamespec(info.BlockedBy), results)
+	}
+	return info != nil && v.awaitsSlowDependency(info, results)
 }
 
 // nodesThatMayRun returns the members that have the process and that its rules allow, whether or not they are up.

@@ -92,6 +92,32 @@ func TestReplicasAwaitPlannedReturn(t *testing.T) {
 	}
 }
 
+func TestDependentsAwaitSlowStart(t *testing.T) {
+	for name, test := range map[string]struct {
+		db   ProcessInfo
+		want bool
+	}{
+		"is starting":         {db: ProcessInfo{State: process.Starting}, want: true},
+		"waits for its lease": {db: ProcessInfo{State: process.Starting, WaitsForOthers: true}},
+		"has failed to start": {db: ProcessInfo{State: process.Backoff}},
+	} {
+		v := viewOfNodes([3]InstanceView{nodeUp, nodeUp, nodeUp})
+		awaiting := func(name string) *ProcessInfo {
+			return &ProcessInfo{State: process.Starting, WaitsForOthers: true, Awaited: process.NewNameList(name)}
+		}
+		db := &ProcessView{Namespec: process.ParseNamespec("shop:db"), Infos: []ProcessAt{{Identifier: "n1", Info: &test.db}}}
+		pool := &ProcessView{Namespec: process.ParseNamespec("shop:pool")}
+		pool.Infos = []ProcessAt{{Identifier: "n2", Info: awaiting("shop:db")}}
+		v.Applications = []*ApplicationView{{Name: "shop", Processes: []*ProcessView{db, pool}}}
+		web := &ProgramView{Name: process.ParseNamespec("web:web")}
+		web.Replicas = []ReplicaView{{Identifier: "n2", Progress: ReplicaStuck, Info: awaiting("shop:pool")}}
+		v.Programs = []*ProgramView{web}
+		if got := v.AwaitsPlannedReturn(web.Name); got != test.want {
+			t.Errorf("if db %s, AwaitsPlannedReturn = %v, want %v", name, got, test.want)
+		}
+	}
+}
+
 // The test does not end if the query follows every path through the reports of the nodes.
 func TestPlannedReturnVisitsEachDependencyOnce(t *testing.T) {
 	v := viewOfNodes([3]InstanceView{nodeDrained, nodeUp, nodeUp})

@@ -47,7 +47,7 @@ func (c *Core) testStartProcess(r TestStartProcess) ([]Prediction, error) {
 // simulateApplicationRequest issues tickets on a copy of the Core, as if a user had asked to start the application.
 func (c *Core) simulateApplicationRequest(app *application, strategy rules.StartingStrategy) {
 	cause := Cause{Kind: ByRequest}
-	c.recordApplicationRequest(app, IntentRun, cause)
+	c.recordApplicationRequest(app, IntentRun, false, cause)
 	c.startApplication(app, strategy, cause)
 }
 

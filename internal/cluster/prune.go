@@ -14,7 +14,8 @@ type pruner struct {
 }
 
 // Prune removes references to nodes, processes and applications that the saved state does not contain, and
-// returns their names. Only earlier releases leave such references.
+// returns their names. The simulations check that Save leaves none. Restore prunes all the same, so that a reference
+// which they have missed cannot fail an upgrade.
 func (s *Saved) Prune() []string {
 	p := pruner{nodes: map[string]bool{"": true}, names: map[process.Namespec]bool{}}
 	for _, n := range s.Nodes {

@@ -13,6 +13,7 @@ func TestPurity(t *testing.T) {
 		"internal/cluster/hlc": nil,
 		"internal/process":     nil,
 		// The Core only uses values and text functions of these packages.
+		"internal/lib/build":  nil,
 		"internal/lib/caller": nil,
 		"internal/lib/legacy": nil,
 		"internal/lib/secret": nil,

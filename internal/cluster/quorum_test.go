@@ -107,14 +107,12 @@ func TestNodeOfJob(t *testing.T) {
 
 func TestJobAvoidsRejoiningNode(t *testing.T) {
 	for _, c := range []struct {
-		rejoining    int
-		protocolOfN2 int
-		want         string
+		rejoining int
+		want      string
 	}{
-		{rejoining: 0, protocolOfN2: CurrentProtocol, want: "n1"},
-		{rejoining: 1, protocolOfN2: CurrentProtocol, want: "n2"},
-		{rejoining: 3, protocolOfN2: CurrentProtocol, want: "n1"},
-		{rejoining: 1, protocolOfN2: 0, want: "n1"},
+		{rejoining: 0, want: "n1"},
+		{rejoining: 1, want: "n2"},
+		{rejoining: 3, want: "n1"},
 	} {
 		l := operation(t, `<application name="a"/>`, nil, "a:job")
 		for i, nick := range []string{"n1", "n2", "n3"} {
@@ -122,10 +120,7 @@ func TestJobAvoidsRejoiningNode(t *testing.T) {
 			job.Job, job.NextRun, job.IsRejoining = true, 1, i < c.rejoining
 			l.info(nick, job)
 		}
-		v := l.c.View()
-		v.InstancesWithNick("n2")[0].Modes.Protocol = c.protocolOfN2
-		v.InstancesWithNick("n3")[0].Modes.Protocol = CurrentProtocol
-		if got := v.NodeOfJob(process.ParseNamespec("a:job")).Nick; got != c.want {
+		if got := l.c.View().NodeOfJob(process.ParseNamespec("a:job")).Nick; got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}

@@ -21,8 +21,18 @@ type Record struct {
 	Node string `json:"node"`
 	// IsTentative marks a stop that may be the beginning of an update. See groupupdates.go.
 	IsTentative bool `json:"tentative,omitempty"`
+	// LastStop is the clock of the latest stop or restart that was meant for every copy, or 0. Each record passes it on
+	// to its successor. See outdatedruns.go.
+	LastStop int64 `json:"last_stop,omitempty"`
+	// StopOfAll is set for a stop that ends with the run of its writer. It is the epoch of that run. HasLeftStopOfAll
+	// marks the record that follows such a stop, until the process has started. See stopofall.go.
+	StopOfAll        string `json:"stop_of_all,omitempty"`
+	HasLeftStopOfAll bool   `json:"left_stop_of_all,omitempty"`
 	// WasDone marks the stop of a wait_exit program that had finished. Such a stop replaces the record IntentFinished.
 	WasDone bool `json:"was_done,omitempty"`
+	// HasSucceeded is true if the last run of the process has succeeded. It starts and prevents nothing, and serves only
+	// the processes that depend on that success; see successes.go.
+	HasSucceeded bool `json:"succeeded,omitempty"`
 	// Args holds the extra arguments of the last start of the process.
 	Args string `json:"args,omitempty"`
 }
@@ -41,7 +51,7 @@ const (
 func (i Intent) wantsRun() bool { return i == IntentRun || i == IntentDeferred }
 
 func (r Record) supersedes(old Record) bool {
-	return cmp.Or(cmp.Compare(r.Clock, old.Clock), cmp.Compare(r.Node, old.Node), cmp.Compare(r.Intent, old.Intent)) > 0
+	return cmp.Or(r.version().Compare(old.version()), cmp.Compare(r.Intent, old.Intent)) > 0
 }
 
 // maxOrphanRecords limits the records of names that no node has any more. The oldest ones are dropped first.
@@ -53,6 +63,7 @@ type recordSet struct {
 	unshared []Record  // unshared lists the records that have not been sent to the peers yet.
 	changed  []string  // changed names the applications with new records since shareRecords.
 	deferred []string  // deferred names the applications that may have IntentDeferred records.
+	held     []string  // held names the applications that may have records with StopOfAll.
 	reviewAt time.Time // reviewAt is when reviewRecords is due, or zero.
 	// needsSave is true if the records have changed since saveRecords.
 	needsSave bool
@@ -89,6 +100,10 @@ func (c *Core) newAmendment(p *proc, intent Intent) Record {
 
 func (c *Core) publishRecord(r Record) {
 	r.Node = c.cfg.Self
+	r.LastStop = max(r.LastStop, c.records.byName[r.Name].LastStop)
+	if !r.Intent.wantsRun() {
+		r.HasSucceeded = r.HasSucceeded || c.records.byName[r.Name].HasSucceeded
+	}
 	if c.storeRecord(r) {
 		c.records.unshared = append(c.records.unshared, r)
 	}
@@ -123,7 +138,8 @@ func (c *Core) mergeOrderedStop(o Order) {
 // storeRecord keeps a record unless a later one is known, and reports whether it did.
 func (c *Core) storeRecord(r Record) bool {
 	s := &c.records
-	if !c.self.availability.IsMember() || c.state().isClosing() || !r.supersedes(s.byName[r.Name]) {
+	isNew := r.supersedes(s.byName[r.Name]) || r.completesCopyFrom07(s.byName[r.Name])
+	if !c.self.availability.IsMember() || c.state().isClosing() || !isNew {
 		return false
 	}
 	if s.byName == nil {
@@ -136,6 +152,9 @@ func (c *Core) storeRecord(r Record) bool {
 	s.reviewAt = c.now.Add(tickPeriod)
 	if r.Intent == IntentDeferred {
 		s.deferred = appendNew(s.deferred, r.Name.Group)
+	}
+	if r.StopOfAll != "" {
+		s.held = appendNew(s.held, r.Name.Group)
 	}
 	if p := c.find(r.Name); p != nil {
 		c.touchProcess(p)

@@ -2,14 +2,19 @@ package cluster
 
 import (
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // With restore_state, a node keeps all records on disk, and merges them again when it starts. The records start nothing
-// by themselves: the Master issues tickets for them, as for the processes that the rules want.
+// by themselves: the Master issues tickets for them, as for the processes that the rules want. Without that
+// option, a node keeps only the stops, in case its daemon is killed, and the successes that no cold start repeats.
 
 // StoredRecords is the desired state as a node keeps it on disk.
 type StoredRecords struct {
 	Records []Record `json:"records,omitempty"`
+	// Successes is set only without restore_state. Its records have no Intent, and outlast a reboot.
+	Successes []Record `json:"successes,omitempty"`
 	// Peers lists the identifiers of the other nodes, by which the node recognizes its cluster.
 	Peers []string `json:"peers,omitempty"`
 }
@@ -26,11 +31,20 @@ const localStartClock = 1
 
 // saveRecords emits SaveRecords if the records have changed.
 func (c *Core) saveRecords() {
-	if !c.cfg.RestoresState || !c.records.needsSave {
+	if !c.records.needsSave {
+		return
+	}
+	var records, successes []Record
+	switch {
+	case c.cfg.RestoresState:
+		records = c.records.sorted()
+	case c.cfg.SavesStops:
+		records = c.listStopRecords()
+		successes = c.listSuccesses()
+	default:
 		return
 	}
 	c.records.needsSave = false
-	records := c.records.sorted()
 	for i, r := range records {
 		// A deferral belongs to a sequence, which does not survive a restart of the cluster, so it is stored as
 		// IntentRun. The stored record gets a lower clock, so that the deferral wins if a peer still has it.
@@ -39,7 +53,42 @@ func (c *Core) saveRecords() {
 			records[i].Clock--
 		}
 	}
-	c.emit(SaveRecords{Stored: StoredRecords{Records: records, Peers: c.listPeers()}})
+	c.emit(SaveRecords{Stored: StoredRecords{Records: records, Successes: successes, Peers: c.listPeers()}})
+}
+
+// listStopRecords returns the records of the stops in force, and those that exempt a process from the stop of its
+// application. They are sorted by name.
+func (c *Core) listStopRecords() (list []Record) {
+	for name, r := range c.records.byName {
+		app := c.records.byName[process.Namespec{Group: name.Group}]
+		isStop := r.Intent == IntentStop
+		if p := c.find(name); isStop && p != nil && p.isManaged() {
+			isStop = c.isStoppedByUser(p)
+		}
+		if isStop || app.Intent == IntentStop && r.Clock >= app.Clock {
+			list = append(list, r)
+		}
+	}
+	slices.SortFunc(list, func(a, b Record) int { return compareNames(a.Name, b.Name) })
+	return list
+}
+
+// listSuccesses returns a record for each process that has succeeded, and that the rules do not start by themselves.
+// Without these records, the dependents of such a process would wait forever after a restart of all nodes. Each record
+// loses against its original, which a peer may still have.
+func (c *Core) listSuccesses() (list []Record) {
+	for name, r := range c.records.byName {
+		hasSucceeded := r.HasSucceeded
+		if p := c.find(name); p != nil {
+			isStartedByRules := p.rules.StartSequence > 0 && p.app.rules.StartSequence > 0
+			hasSucceeded = (hasSucceeded || c.isDone(p)) && !isStartedByRules
+		}
+		if hasSucceeded {
+			list = append(list, Record{Name: name, Clock: r.Clock, Node: r.Node, HasSucceeded: true})
+		}
+	}
+	slices.SortFunc(list, func(a, b Record) int { return compareNames(a.Name, b.Name) })
+	return list
 }
 
 func (c *Core) listPeers() []string {
@@ -48,16 +97,18 @@ func (c *Core) listPeers() []string {
 
 // loadRecords merges what the previous run of the node has stored.
 func (c *Core) loadRecords() {
-	if !c.cfg.RestoresState {
+	if !c.cfg.RestoresState && !c.cfg.SavesStops {
 		return
 	}
 	stored, peers := c.cfg.Records, c.listPeers()
 	wasPeer := func(identifier string) bool { return slices.Contains(stored.Peers, identifier) }
-	if len(stored.Records) > 0 && len(stored.Peers) > 0 && len(peers) > 0 && !slices.ContainsFunc(peers, wasPeer) {
-		c.log(Warn, "restore_state: the stored starts and stops are discarded, because they belong to another cluster")
+	if len(stored.Peers) > 0 && len(peers) > 0 && !slices.ContainsFunc(peers, wasPeer) {
+		if len(stored.Records) > 0 {
+			c.log(Warn, "restore_state: the stored starts and stops are discarded, because they belong to another cluster")
+		}
 		c.records.needsSave = true
 	} else {
-		c.mergeRecords(stored.Records)
+		c.mergeRecords(slices.Concat(stored.Records, stored.Successes))
 	}
 	for _, app := range c.apps {
 		for _, p := range app.procs {
@@ -72,11 +123,8 @@ func (c *Core) loadRecords() {
 
 // isColdStart reports whether no connected node has finished a distribution since it started.
 func (c *Core) isColdStart() bool {
-	return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.state.isActive() && n.hasOperated() })
+	return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.state.isActive() && n.modes.HasOperated })
 }
-
-// hasOperated is like Modes.HasOperated, which releases up to 0.5 do not send.
-func (n *node) hasOperated() bool { return n.modes.HasOperated || n.modes.State.isOperating() }
 
 // awaitsRestore reports whether the processes have yet to come back after a restart of all nodes: apart from successful
 // steps, no run of them is known.
@@ -87,7 +135,7 @@ func (c *Core) awaitsRestore(procs ...*proc) bool {
 
 // reopenSequences makes a cold start run the whole sequence of each application that has a start_sequence, although the
 // stored records say that its steps have finished. Each node calls it before it takes part in an election, so the
-// Master has the new records in time, even if it has an earlier release or lacks restore_state.
+// Master has the new records in time, even if it lacks restore_state.
 func (c *Core) reopenSequences() {
 	if !c.cfg.RestoresState || !c.isColdStart() {
 		return
@@ -112,7 +160,7 @@ func (c *Core) reopenSequences() {
 // due for a start.
 func (c *Core) mergeReportedRecords(from *node, list []Record) {
 	var undesired []*proc
-	if !from.hasOperated() && len(list) > 0 {
+	if !from.modes.HasOperated && len(list) > 0 {
 		for _, app := range c.apps {
 			undesired = append(undesired, matching(app.procs, func(p *proc) bool { return !c.isDesired(p) })...)
 		}

@@ -63,7 +63,7 @@ func TestLoadRecords(t *testing.T) {
 			want:   []string{"run shop:web"},
 		},
 		{
-			name: "the local starts of release 0.5",
+			name: "the local starts that release 0.5 has stored",
 			change: func(cfg *Config) {
 				cfg.LocalStarts = map[process.Namespec]string{}
 				for _, info := range cfg.Processes {

@@ -7,7 +7,7 @@ import "slices"
 
 // dropProcess forgets a process that no node has any more.
 func (c *Core) dropProcess(p *proc) {
-	delete(c.assignments, p.ns)
+	c.dropAssignment(p)
 	c.clearDone(p)
 	c.clearLoss(p)
 	c.conciliated = without(c.conciliated, p)

@@ -30,8 +30,7 @@ func TestRemovedLeavesNoReference(t *testing.T) {
 	}
 }
 
-// TestRestoreWithoutWhatIsMissing restores a state from an earlier release that still refers to removed
-// objects.
+// TestRestoreWithoutWhatIsMissing restores a state that still refers to removed objects.
 func TestRestoreWithoutWhatIsMissing(t *testing.T) {
 	l := newLab(t, "", nil, "shop:db")
 	saved := l.c.Save(l.now)

@@ -24,8 +24,7 @@ const (
 type LocalBatchWanted struct {
 	ID       uint64
 	Replicas []process.Namespec
-	// IsAfterFailure is true if an earlier replacement has failed. Only a forced roll-out then stops serving replicas.
-	IsAfterFailure bool
+	process.BatchTerms
 }
 
 // LocalBatchEnded reports that the replicas of a batch serve again, or that the node has given up.
@@ -51,6 +50,8 @@ type batch struct {
 	BatchView
 	claimant
 	id uint64
+	// isUnattended is as in process.BatchTerms.
+	isUnattended bool
 	// needs is the time that a replica may take to stop and start.
 	needs time.Duration
 	// checkTimeout is the time that the checks before the Master's answer may take.
@@ -67,7 +68,7 @@ type batch struct {
 // batch, because the replacements may fail.
 func (s *replicaScheduler) beginBatch(ev LocalBatchWanted) {
 	s.reviewPrograms()
-	b := &batch{id: ev.ID, deadlines: map[obstacle]time.Time{}}
+	b := &batch{id: ev.ID, isUnattended: ev.IsUnattended, deadlines: map[obstacle]time.Time{}}
 	s.batches = append(s.batches, b)
 	least := worthMuch
 	for _, name := range ev.Replicas {
@@ -121,6 +122,10 @@ func (s *replicaScheduler) advanceBatch(b *batch) {
 	if b.deadline.IsZero() {
 		return
 	}
+	if refusal := s.checkUnattendedBatch(b); refusal != "" {
+		s.refuseBatch(b, refusal)
+		return
+	}
 	if len(b.Granted) > 0 || len(b.claims) == 0 || b.hasGrant() {
 		s.releaseMatching(&b.claimant, func(claim *ownClaim) bool { return !claim.IsGranted })
 		b.BatchView = BatchView{Granted: slices.Concat(b.Granted, mapSlice(b.claims, (*ownClaim).replicaName))}
@@ -135,11 +140,39 @@ func (s *replicaScheduler) advanceBatch(b *batch) {
 		b.Reason = found.reason
 	}
 	if !b.deadline.After(now) {
-		s.releaseAll(&b.claimant)
-		b.BatchView = BatchView{Refusal: fmt.Sprintf("%s was not replaced: %s. "+
-			"Repair or stop the replicas that supervisorctl apps reports, and try again", name, found.reason)}
-		b.deadline = noDeadline
+		s.refuseBatch(b, fmt.Sprintf("%s was not replaced: %s. "+
+			"Repair or stop the replicas that supervisorctl apps reports, and try again", name, found.reason))
 	}
+}
+
+func (s *replicaScheduler) refuseBatch(b *batch, refusal string) {
+	s.releaseAll(&b.claimant)
+	b.BatchView = BatchView{Refusal: refusal}
+	b.deadline = noDeadline
+}
+
+// checkUnattendedBatch returns a refusal if an unattended batch would stop a serving replica although the replicas that
+// are down or unhealthy use up the budget. Otherwise it returns "".
+func (s *replicaScheduler) checkUnattendedBatch(b *batch) string {
+	if !b.isUnattended {
+		return ""
+	}
+	for _, claim := range b.claims {
+		l, r := s.findHeld(claim.replicaName())
+		if r.worth() != worthMuch {
+			continue
+		}
+		current := s.budgetFor(l, claim.purpose())
+		down := current.broken
+		if claim.IsGranted { // The Master may already count these replicas as broken.
+			down = append(down, matching(current.returning, func(r *replica) bool { return !r.holder().isReady() })...)
+		}
+		if len(down) >= current.limit {
+			return fmt.Sprintf("%s keeps running, because max_unavailable=%d is used up until %s serves again",
+				claim.replicaName(), current.limit, down[0].describe())
+		}
+	}
+	return ""
 }
 
 // noteObstacle sets the deadline of a batch. A new obstacle means that the other replicas make progress.

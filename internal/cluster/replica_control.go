@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/lib/caller"
@@ -21,6 +22,11 @@ type ControlReplicas struct {
 	IsLocal bool
 	// IsStopOfAll is true if a local stop is part of a stop of all processes of the node.
 	IsStopOfAll bool
+	// AcceptsUnsaved lets the request succeed if the nodes have it only in memory, as the methods of Supervisor and
+	// Supvisors do. ListUnsavedReplicas then reports it.
+	AcceptsUnsaved bool
+	// OutlastsRun is true if such a stop does not end with the daemon, as with restore_state.
+	OutlastsRun bool
 	// Wait delays the reply until the replicas are RUNNING or have stopped.
 	Wait bool
 	// InTurn makes a restart go replica by replica, within the budget of each program. The name of a whole
@@ -31,6 +37,8 @@ type ControlReplicas struct {
 	// IsForced lets a restart continue if its spare fails, and admits the new replicas whatever their pages are.
 	// It also skips the soak of changed secrets.
 	IsForced bool
+	// Soak is how long each new child of a restart in turn must run before the restart goes on. It may be 0.
+	Soak time.Duration
 	// respectsLocks makes a restart of all replicas at once wait for update locks.
 	respectsLocks bool
 	// skipsStopped leaves out the replicas that wait for a user's start.
@@ -172,9 +180,9 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 	if r.Verb == VerbStop {
 		value = settings.Stopped
 	}
-	request := &replicaRequest{}
+	request := &replicaRequest{acceptsUnsaved: r.AcceptsUnsaved}
 	newStops := map[settings.Key]*program{}
-	stopsOfAll := map[settings.Key]process.NameList{}
+	stopsOfAll := map[settings.Key]stopHolders{}
 	for _, sel := range selections {
 		l := s.layoutOf(sel.program)
 		l.lastStop = localStop{}
@@ -189,7 +197,7 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 				newStops[s.selectionKey(sel, v.Index)] = l.program
 			}
 			if r.IsStopOfAll {
-				stopsOfAll[s.selectionKey(sel, v.Index)] = s.addStopOfAll(v)
+				stopsOfAll[s.selectionKey(sel, v.Index)] = s.addStopOfAll(v, r.OutlastsRun)
 			}
 		}
 		for _, v := range sel.lingering { // Such a copy becomes a replica again if its node is undrained meanwhile.
@@ -242,10 +250,11 @@ func (s *replicaScheduler) selectionKey(sel selection, index int) settings.Key {
 	return runKey(sel.program, "")
 }
 
-// rememberLocalStops keeps the records of a local stop for undoStopBeforeRemoval, until shortly after its request.
+// rememberLocalStops keeps the records of a local stop for undoStopBeforeRemoval, for RemovalTimeout after the
+// end of its request.
 func (s *replicaScheduler) rememberLocalStops(records []settings.Record, programs map[settings.Key]*program) {
 	for _, p := range programs {
-		p.lastStop = localStop{until: s.core.currentTime().Add(requestTimeout)}
+		p.lastStop = localStop{until: s.core.currentTime().Add(RemovalTimeout)}
 	}
 	for _, r := range records {
 		if p := programs[r.Key]; p != nil {
@@ -259,7 +268,7 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 	if ctl.restart != nil {
 		ctl.restart.advance(&state)
 	}
-	outcomes := []ReplicaOutcome{}
+	outcomes := make([]ReplicaOutcome, 0, len(ctl.before))
 	for _, sel := range ctl.selections {
 		l := s.layoutOf(sel.program)
 		if l == nil {
@@ -271,8 +280,8 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 			}
 			continue
 		}
-		for _, v := range matching(l.view.RegularReplicas(), sel.has) {
-			if !v.Info.IsRunOfApp() && l.isJobLeftToOthers(s.byID[v.Identifier]) {
+		for _, v := range l.view.RegularReplicas() {
+			if !sel.has(v) || !v.Info.IsRunOfApp() && l.isJobLeftToOthers(s.byID[v.Identifier]) {
 				continue
 			}
 			before, wasKnown := ctl.before[l.controlledID(v)]
@@ -314,8 +323,16 @@ func (s *replicaScheduler) mayStillChange(r ReplicaView) bool {
 		return r.Progress == ReplicaChanging || r.Info.isRetrying()
 	}
 	blocker := process.ParseNamespec(r.Info.BlockedBy)
+	isStarted := func(n *node) bool {
+		info := s.core.reportedInfo(n, blocker)
+		return info != nil && !info.IsReplica && info.State.IsRunning() && info.BlockedBy == ""
+	}
+	if holder := s.byID[r.Identifier]; holder != nil && s.core.reportedInfo(holder, blocker) == nil &&
+		slices.ContainsFunc(s.nodes, isStarted) {
+		return true
+	}
 	return slices.ContainsFunc(s.programsNamed(blocker), func(p *program) bool {
-		return slices.ContainsFunc(p.view.Replicas, func(v ReplicaView) bool {
+		return slices.ContainsFunc(p.view.replicasServing(r.Nick), func(v ReplicaView) bool {
 			return (blocker == p.name || blocker == v.Name) && !v.IsStopped && v.Progress != ReplicaStuck
 		})
 	})

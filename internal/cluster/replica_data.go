@@ -33,8 +33,8 @@ func (l *layout) availabilityOf(n *node) Availability {
 }
 
 // removeMisplaced removes the copies of replicas from nodes that the placement does not admit, regardless of the
-// budget. Each node removes its own copies. The Master also removes those of other nodes, which may run an older
-// release. The Master skips the data node, because it may learn of a claim from a third node first.
+// budget. Each node removes its own copies. The Master also removes those of other nodes, which may not know the
+// placement yet. The Master skips the data node, because it may learn of a claim from a third node first.
 func (s *replicaScheduler) removeMisplaced(l *layout) {
 	if !l.data.IsSticky() {
 		return

@@ -56,13 +56,6 @@ func (s *replicaScheduler) clearDataMarks(n *node) {
 	s.core.touchNode(n)
 }
 
-// repeatDataMarks publishes the local marks again, for a peer whose previous release has ignored them.
-func (s *replicaScheduler) repeatDataMarks() {
-	if len(s.self.dataMarks) > 0 {
-		s.core.share(Delta{Replicas: &ReplicaReport{DataMarks: s.self.dataMarks}})
-	}
-}
-
 func (s *replicaScheduler) isSticky(app string) bool { return s.data[app].placement.IsSticky() }
 
 // dataViews returns what the local node knows about the data of each app. The caller must not modify the map.

@@ -40,28 +40,7 @@ func TestForeignMarksDoNotCount(t *testing.T) {
 	}
 }
 
-func TestMarksAreRepeatedAfterUpgrade(t *testing.T) {
-	upgraded := newLab(t, "", nil)
-	saved := upgraded.c.replicas.save()
-	saved.Nodes[upgraded.c.cfg.Self].Budget.KnowsDataMarks = false
-	upgraded.c.replicas.restore(saved)
-	request := findShared(upgraded.c.effects, func(r *ReplicaReport) bool { return r.WantsRepeat })
-	budget := findShared(upgraded.c.effects, func(r *ReplicaReport) bool { return r.Budget != nil })
-
-	peer := operation(t, "", nil)
-	peer.step(LocalDataMark{App: "shop", Mark: liveOn("n1", 1)})
-	effects := peer.delta("n2", Delta{Replicas: request})
-	if findShared(effects, func(r *ReplicaReport) bool { return r.DataMarks["shop"] == liveOn("n1", 1) }) == nil {
-		t.Error("the peer does not repeat its mark")
-	}
-	knewMarks := peer.c.View().Instances[1].KnowsDataMarks
-	peer.delta("n2", Delta{Replicas: budget})
-	if knewMarks || !peer.c.View().Instances[1].KnowsDataMarks {
-		t.Error("the view does not show the upgrade")
-	}
-}
-
-// A Master of an older release ignores the marks, so each node has to enforce them.
+// Each node enforces the marks by itself, because it may have no Master.
 func TestNodeEnforcesPlacementWithoutMaster(t *testing.T) {
 	l := newLab(t, "", nil)
 	offer := process.ReplicatedProgram{Group: "shop", Program: "web", ReplicaOptions: process.ReplicaOptions{Count: 1}}

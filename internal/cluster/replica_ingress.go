@@ -113,11 +113,3 @@ func (s *replicaScheduler) storeIngressReport(n *node, report *IngressReport) {
 	n.ingress = report
 	s.core.touchNode(n)
 }
-
-// repeatIngressReport publishes the local domains again, for a peer whose previous release has ignored them.
-func (s *replicaScheduler) repeatIngressReport() {
-	if s.self.ingress != nil {
-		programs := matching(s.replicaReport(s.self).Programs, func(p process.ReplicatedProgram) bool { return p.HasDomain })
-		s.core.share(Delta{Replicas: &ReplicaReport{Ingress: s.self.ingress, Programs: programs}})
-	}
-}

@@ -57,41 +57,14 @@ func TestIngressIsSharedAsChanges(t *testing.T) {
 	}
 }
 
-func TestMissingReportsAreRepeated(t *testing.T) {
-	receive := func(l *lab, r *ReplicaReport) { l.c.replicas.applyReplicaDelta(l.c.replicas.nodes[1], r) }
-	for name, cause := range map[string]func(*lab){
-		"upgrade from an older release": func(l *lab) {
-			saved := l.c.replicas.save()
-			saved.Nodes[l.c.self.id.Identifier] = &ReplicaReport{}
-			l.c.replicas.restore(saved)
-		},
-		"changes to an unknown summary": func(l *lab) {
-			receive(l, &ReplicaReport{Installed: map[string]identity.Installed{"shop": {}}})
-		},
-		"changes to unknown domains": func(l *lab) {
-			receive(l, &ReplicaReport{Ingress: new(shopIngress("a", 2)).since(new(shopIngress("a", 1)))})
-		},
+func TestChangeWithoutBaseRequestsFullReport(t *testing.T) {
+	for name, change := range map[string]*ReplicaReport{
+		"unknown summary": {Installed: map[string]identity.Installed{"shop": {}}},
+		"unknown domains": {Ingress: new(shopIngress("a", 2)).since(new(shopIngress("a", 1)))},
 	} {
-		t.Run(name, func(t *testing.T) {
-			asker := newLab(t, "", nil)
-			cause(asker)
-			request := findShared(asker.c.effects, func(r *ReplicaReport) bool { return r.WantsRepeat })
-			if request == nil {
-				t.Fatal("the node does not ask for the whole reports")
-			}
-
-			peer, want := newLab(t, "", nil), shopIngress("a", 2)
-			peer.step(LocalIngress{Report: want})
-			peer.step(LocalAppSummary{AppSummary: identity.AppSummary{KnowsChanges: true}})
-			peer.c.effects = nil
-			receive(peer, request)
-			effects := slices.Concat(slices.Clone(peer.c.effects), peer.step(Timer{}))
-			if got := findShared(effects, hasIngress); got == nil || !reflect.DeepEqual(*got.Ingress, want) {
-				t.Errorf("the peer publishes %+v, want its domains", got)
-			}
-			if findShared(effects, func(r *ReplicaReport) bool { return r.AppSummary != nil }) == nil {
-				t.Error("the peer does not repeat its summary")
-			}
-		})
+		effects := operation(t, "", nil).delta("n2", Delta{Replicas: change})
+		if !slices.Contains(effects, Effect(Resync{Identifier: "n2"})) {
+			t.Errorf("%s: got the effects %+v, want a request for the full Report of n2", name, effects)
+		}
 	}
 }

@@ -55,6 +55,8 @@ type layout struct {
 	inFlight map[*node]int
 	// awaitsOtherPrograms is true if a drain waits for something outside this program.
 	awaitsOtherPrograms bool
+	// isMoveBlocked is true if the Master has found that waiting will not let a further replica leave its node.
+	isMoveBlocked bool
 }
 
 // replica is one process that a program should have.
@@ -151,8 +153,8 @@ func (s *replicaScheduler) buildLayout(p *program) *layout {
 		program:  p,
 		data:     s.data[p.name.Group].placement,
 		restarts: s.settings.current.Restarts(p.name.Group, p.name.Process),
-		byIndex:  map[int]*replica{},
-		byID:     map[copyID]*replica{},
+		byIndex:  make(map[int]*replica, len(p.procs)),
+		byID:     make(map[copyID]*replica, len(p.procs)),
 		active:   map[*node]int{},
 		stopped:  map[*node]int{},
 		leaving:  map[*node]int{},
@@ -370,7 +372,7 @@ func (l *layout) indexes() []int {
 
 // listCopies returns the copies that exist, that a node is replacing, or that the local node has just ordered.
 func (s *replicaScheduler) listCopies(l *layout) []*replicaCopy {
-	copies := map[copyID]*replicaCopy{}
+	copies := make(map[copyID]*replicaCopy, len(l.procs))
 	copyOf := func(id copyID) *replicaCopy {
 		if copies[id] == nil {
 			copies[id] = &replicaCopy{copyID: id, isLeaving: l.orders[id].action == RemoveReplica}

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -38,7 +37,7 @@ type localStop struct {
 }
 
 // undoStopBeforeRemoval starts the replicas again that were stopped just before their group was removed from the
-// local node. Supervisor's own client updates a group by stopping, removing and adding it, which is no user's stop.
+// local node, because such a stop was half of an update; see RemovalTimeout.
 // During a roll-out, only the roll-out removes programs, so replicas that were stopped earlier stay stopped.
 func (s *replicaScheduler) undoStopBeforeRemoval(p *program) {
 	stop := p.lastStop
@@ -101,11 +100,7 @@ func (s *replicaScheduler) acceptReplicaOrder(o Order) {
 	info := s.core.reportedInfo(s.self, o.Namespec)
 	switch {
 	case o.Action == AddReplica && info == nil:
-		history := o.Assignment.ReplicaHistory
-		if history.IsSpare { // The Master of an earlier release sends no Succession.
-			history.Succession = cmp.Or(history.Succession, MatchSibling)
-		}
-		s.arriving[o.Namespec] = history
+		s.arriving[o.Namespec] = o.Assignment.ReplicaHistory
 	case info == nil || !info.IsReplica || info.Replica.IsLeaving:
 	case o.Action == RemoveReplica, o.Succession != "":
 		next := *info
@@ -221,7 +216,7 @@ func (s *replicaScheduler) stopIfRequested(l *layout, h *replicaCopy) {
 	case request.Value != settings.Stopped:
 	case h.info.isActive():
 		s.orderReplica(l, h, order, 0)
-	case s.hasRetryToCancel(h):
+	case h.hasRetryToCancel():
 		l.stopsOfEnded[h.name] = request.Clock
 		s.orderReplica(l, h, order, 0)
 	case (hasEnded || l.isJobPaused(h.node)) && l.stopsOfEnded[h.name] != request.Clock:

@@ -57,10 +57,11 @@ func (v *View) FindReplicas(name process.Namespec) (*ProgramView, []ReplicaView)
 }
 
 // AddMissingReplicas checks a dependency against the replicated programs, and adds those to missing of which no
-// replica meets it. It reports whether the dependency names any replicated program or replica.
+// replica meets it. If the local node runs a replica for itself, only that one counts. The result reports whether the
+// dependency names any replicated program or replica.
 func (v *View) AddMissingReplicas(missing *dependency.Missing, need process.Dependency) (known bool) {
 	for _, p := range v.Programs {
-		name, replicas := p.Name, p.Replicas
+		name, replicas := p.Name, p.replicasServing(v.Self.Nick)
 		program := process.QualifyProgram(p.Name, p.Definition.Version)
 		if !need.Matches(program, p.Name) {
 			if !strings.HasPrefix(need.Name, p.Name.Group) {
@@ -73,15 +74,36 @@ func (v *View) AddMissingReplicas(missing *dependency.Missing, need process.Depe
 			name = replicas[0].Name
 		}
 		known = true
-		missing.Add(name.String(), need.Exited, bestStatus(replicas, need.Exited))
+		status := bestStatus(replicas, need.Exited)
+		if need.RestartWith {
+			status.Runs = listRuns(mapSlice(replicas, func(r ReplicaView) ProcessAt {
+				return ProcessAt{Identifier: r.Identifier, Info: r.Info}
+			}))
+		}
+		missing.Add(name.String(), need.Exited, status)
 	}
 	return known
+}
+
+// replicasServing returns the replicas that can satisfy a dependency on a node. For a service with replicas=all, that
+// is only the node's own replica. A node has none, and uses those of the others, if it is drained, or if the program is
+// disabled there or placed elsewhere.
+func (p *ProgramView) replicasServing(nick string) []ReplicaView {
+	if p.Options.IsOnAllNodes && p.IsService() {
+		if own := matching(p.Replicas, func(r ReplicaView) bool { return r.IsMeantFor(nick) }); own != nil {
+			return own
+		}
+	}
+	return p.Replicas
 }
 
 // bestStatus returns the status of the replica that is closest to meeting a dependency.
 func bestStatus(replicas []ReplicaView, needsExit bool) dependency.Status {
 	best := dependency.Status{State: process.Stopped}
 	for _, r := range replicas {
+		if needsExit && r.keepsSuccess { // The record of the run outlives the process and its node.
+			return dependency.Status{State: process.Exited, Expected: true}
+		}
 		s := dependency.Status{State: process.Stopped, WillRestart: r.Progress == ReplicaChanging && !r.IsStopped}
 		if r.Info != nil {
 			s.State = r.Info.State

@@ -27,6 +27,8 @@ type replicaScheduler struct {
 	settings *settingsStore
 
 	programs []*program // programs is sorted by group and name.
+	// opening is the part for replicas of a request whose part for the other processes is just being planned, or nil.
+	opening *ControlReplicas
 	// changed lists the programs that the next reconciliation must review.
 	changed []*program
 	// haveNodesChanged is true if a change concerns all programs.
@@ -45,6 +47,8 @@ type replicaScheduler struct {
 	incompatible []process.Namespec
 	// copies counts the processes of replicas on all nodes.
 	copies int
+	// wanted counts the replicas in all layouts, including those that have no copy yet.
+	wanted int
 	// unstarted is the sum of program.unstarted over all programs.
 	unstarted map[*node]int
 	// arriving holds the history of the replicas that the local node has agreed to add.
@@ -112,6 +116,8 @@ type program struct {
 	// lockWaits holds the update locks that delay the removal of second copies, or a missed restart.
 	lockWaits lockWaits
 	missed    missedRestarts
+	// drainWaits is used only by the Master.
+	drainWaits drainWaits
 	// round and local are the parts of the Master and of a holder in the checks that precede a stop.
 	round checkRound
 	local localChecks
@@ -136,6 +142,7 @@ type nodeCondition struct {
 	isBehindCut    bool
 	isShuttingDown bool
 	keepsUnmovable bool
+	holdsStopOfAll bool
 	drain          *Drain
 	problem        string
 	locks          process.NameList
@@ -151,6 +158,7 @@ func (s *replicaScheduler) conditionOf(n *node) nodeCondition {
 		isBehindCut:    s.isBehindCut(n),
 		isShuttingDown: n.shutdown != nil,
 		keepsUnmovable: n.keepsUnmovable,
+		holdsStopOfAll: n.modes.HoldsStopOfAll,
 		drain:          n.drain,
 		problem:        n.problem,
 		locks:          process.NewNameList(n.locks...),
@@ -197,6 +205,7 @@ func (s *replicaScheduler) findOrAdd(name process.Namespec) *program {
 			behindSince:  map[*node]time.Time{},
 			stopsOfEnded: map[string]int64{},
 			lockWaits:    lockWaits{},
+			drainWaits:   drainWaits{},
 		})
 	}
 	return s.programs[i]
@@ -222,8 +231,8 @@ func (s *replicaScheduler) touchAll() { s.haveNodesChanged = true }
 
 func (s *replicaScheduler) hasPrograms() bool { return len(s.programs) > 0 }
 
-// copyCount returns the number of processes of replicas on all nodes.
-func (s *replicaScheduler) copyCount() int { return s.copies }
+// replicaCount returns the number of replicas that exist or that should exist, whichever is higher.
+func (s *replicaScheduler) replicaCount() int { return max(s.copies, s.wanted) }
 
 func (s *replicaScheduler) hasSeenMaster() bool { return s.hasHadMaster }
 
@@ -470,12 +479,13 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	p.wakeAt = noDeadline
 	s.expireOrders(p)
 	p.lockWaits.forgetReleased(p.name.Group)
+	p.drainWaits.forgetUndrained()
 	s.countUnstarted(p, nil)
-	s.trackLocalChildren(p, false)
+	s.trackLocalChildren(p)
 	if p.isWithdrawn || p.mayBeOfferedOnlyByDeadNodes() { // A lost node cannot withdraw its offer.
 		s.forgetIfOnlyLostNodesOffer(p)
 	}
-	p.layout = s.buildLayout(p)
+	s.setLayout(p, s.buildLayout(p))
 	s.dropLostCopies(p)
 	if p.layout == nil {
 		s.setView(p, nil)
@@ -501,6 +511,17 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	}
 	s.setView(p, s.buildProgramView(p.layout))
 	s.reviewHalt(p.layout)
+}
+
+// setLayout replaces the layout of a program. l may be nil.
+func (s *replicaScheduler) setLayout(p *program, l *layout) {
+	if p.layout != nil {
+		s.wanted -= len(p.layout.replicas)
+	}
+	if l != nil {
+		s.wanted += len(l.replicas)
+	}
+	p.layout = l
 }
 
 // dropProgram forgets a program that no node has any more. If the application has no other program, dropProgram also

@@ -43,7 +43,7 @@ type NodeProposal struct {
 	Untouched []process.Namespec `json:"untouched,omitempty"`
 	// MovesFiles is true if the node has to stop the whole app, in order to move its files to the shared folder.
 	MovesFiles bool `json:"moves_files,omitempty"`
-	// Quorum lists the changes to processes with the policy QUORUM. It is empty in the proposals of releases up to 0.6.
+	// Quorum lists the changes to processes with the policy QUORUM.
 	Quorum QuorumChanges `json:"quorum,omitzero"`
 }
 
@@ -65,7 +65,7 @@ func (p ReplicaProposal) Programs() []process.Namespec {
 func (v *View) PlanReplicas(proposal ReplicaProposal) ([]ReplicaChange, error) {
 	p := &changePlanner{view: v, proposal: proposal, processes: v.countProcesses()}
 	drafts := mapSlice(proposal.Programs(), p.draftChange)
-	relatePrograms(drafts)
+	p.relatePrograms(drafts)
 	var errs []error
 	for _, d := range drafts {
 		p.relateToQuorum(d)
@@ -116,6 +116,8 @@ type changeDraft struct {
 	// formerNodes lists the nicks of the nodes on which the program may have run under another name, or that have
 	// served its URLs.
 	formerNodes []string
+	// needsSoleAccess is true if the program is new, and must not share the data on formerNodes with another process.
+	needsSoleAccess bool
 	// data says where the app may run with the new version.
 	data sticky.Placement
 	// targets lists the nodes that take part and may run the program, in the order in which they change.
@@ -342,16 +344,40 @@ func (p *changePlanner) isDependency(d *changeDraft) bool {
 	})
 }
 
+// A noNodeError says that no node can take a replica. drained has the nicks of the nodes that it rejects as drained.
+type noNodeError struct {
+	error
+	drained []string
+}
+
+// DrainedNodes returns the nicks of the nodes that an error of [View.PlanReplicas] rejects because they are drained.
+func DrainedNodes(err error) (nicks []string) {
+	switch err := err.(type) {
+	case noNodeError:
+		return err.drained
+	case interface{ Unwrap() []error }:
+		for _, joined := range err.Unwrap() {
+			nicks = append(nicks, DrainedNodes(joined)...)
+		}
+	}
+	return nicks
+}
+
 func (d *changeDraft) explainNoNode(index int) error {
 	reasons := ""
+	var drained []string
 	for _, n := range d.targets[:min(len(d.targets), maxListedNodes)] {
 		reasons += "; " + n.Nick + ": " + d.rejectNode(n)
+		if n.Shutdown == nil && n.AvailabilityFor(d.data) != Serving && n.Availability == Draining {
+			drained = append(drained, n.Nick)
+		}
 	}
+	advice := "Lower the count, or provide another node"
 	if d.data.IsSticky() {
-		return fmt.Errorf("no node can take %s%s. The app is sticky, and runs only on its data node %s",
-			d.replicaName(index), reasons, d.data.Node)
+		advice = "The app is sticky, and runs only on its data node " + d.data.Node
 	}
-	return fmt.Errorf("no node can take %s%s. Lower the count, or provide another node", d.replicaName(index), reasons)
+	err := fmt.Errorf("no node can take %s%s. %s", d.replicaName(index), reasons, advice)
+	return noNodeError{error: err, drained: drained}
 }
 
 // checkPorts returns an error for each program that would run out of ports, or share a port and a node with another

@@ -36,7 +36,7 @@ func TestCompareRanks(t *testing.T) {
 	}
 }
 
-func TestChildOfEarlierReleaseMissesNoRestart(t *testing.T) {
+func TestUntrackedChildMissesNoRestart(t *testing.T) {
 	restart := settings.BeginRestart("shop", "web", "n1")
 	restart.Clock = 7
 	info := &ProcessInfo{State: process.Running, PID: 100}

@@ -83,7 +83,7 @@ func (s *replicaScheduler) explainNoOrders(n *node) string {
 // message, and starts a roll call to n if an answer is possible. When the answer arrives, the scheduler reviews p
 // again, unless p is nil.
 func (s *replicaScheduler) confirmOrders(n *node, p *program) string {
-	if reason := s.explainNoOrders(n); reason != "" || n == s.master || !s.knowsCalls(s.master) || !s.knowsCalls(n) {
+	if reason := s.explainNoOrders(n); reason != "" || n == s.master || !s.master.hasReported || !n.hasReported {
 		return reason
 	}
 	t, now := &s.claims, s.core.currentTime()
@@ -99,11 +99,6 @@ func (s *replicaScheduler) confirmOrders(n *node, p *program) string {
 		call.waiting = appendNew(call.waiting, p)
 	}
 	return n.id.Nick + " has not answered the Master " + s.master.id.Nick
-}
-
-// knowsCalls reports whether the release of a node takes part in roll calls.
-func (s *replicaScheduler) knowsCalls(n *node) bool {
-	return n == s.self || s.claims.peers[n].KnowsCalls
 }
 
 // hasAnswered reports whether a node has published the answer to a call.

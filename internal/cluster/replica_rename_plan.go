@@ -12,7 +12,7 @@ import (
 // Only exclusive programs are paired across groups.
 
 // relatePrograms sets the takeovers, the predecessors, the incompatible programs and the former nodes of all drafts.
-func relatePrograms(drafts []*changeDraft) {
+func (p *changePlanner) relatePrograms(drafts []*changeDraft) {
 	planTakeovers(drafts)
 	for _, added := range drafts {
 		for _, removed := range drafts {
@@ -22,6 +22,7 @@ func relatePrograms(drafts []*changeDraft) {
 			mayBeRenamed := added.mayBeRenameOf(removed, drafts)
 			if mayBeRenamed || added.succeedsExclusive(removed, drafts) {
 				added.formerNodes = slices.AppendSeq(added.formerNodes, maps.Values(removed.Holders))
+				added.needsSoleAccess = p.proposal.NeedsSoleAccess(&added.ReplicaChange, added.formerNodes...)
 				added.keepApartFrom(removed, mayBeRenamed)
 			}
 		}
@@ -78,7 +79,8 @@ func (d *changeDraft) keepApartFrom(old *changeDraft, mayBeRenamed bool) {
 	if d.After.IsJob || staysExclusive {
 		add(false)
 	}
-	if mayBeRenamed && d.After.MaxPerNode == 1 && (old.Before.MaxPerNode == 1 || d.HasPredecessor()) {
+	isLimited := d.After.MaxPerNode == 1 && (old.Before.MaxPerNode == 1 || d.HasPredecessor())
+	if mayBeRenamed && (isLimited || d.needsSoleAccess) {
 		add(true)
 	}
 }

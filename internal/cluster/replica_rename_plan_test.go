@@ -18,6 +18,7 @@ func TestRelatePrograms(t *testing.T) {
 		before, after    options
 		oldHost, newHost string
 		newName          string
+		hasData          bool
 		wantsPredecessor bool
 		wantIncompatible string
 	}{
@@ -36,6 +37,10 @@ func TestRelatePrograms(t *testing.T) {
 		{name: "the same domain", oldHost: "a", newHost: "a", wantsPredecessor: true, wantIncompatible: "[]"},
 		{name: "a new limit", after: single, oldHost: "a", newHost: "a", wantsPredecessor: true,
 			wantIncompatible: "[{shop:old true false}]"},
+		{name: "one replica with data", after: options{Count: 1}, oldHost: "a", newHost: "b", hasData: true,
+			wantIncompatible: "[{shop:old true false}]"},
+		{name: "two replicas with data", after: options{Count: 2}, oldHost: "a", newHost: "b", hasData: true,
+			wantIncompatible: "[]"},
 		{name: "a new domain", before: single, after: single, oldHost: "a", newHost: "b",
 			wantIncompatible: "[{shop:old true false}]"},
 	}
@@ -52,7 +57,11 @@ func TestRelatePrograms(t *testing.T) {
 		newName := process.ParseNamespec(cmp.Or(test.newName, "shop:new"))
 		added := &changeDraft{ReplicaChange: ReplicaChange{Program: newName, After: &test.after}}
 		added.web = webOf(test.newHost)
-		relatePrograms([]*changeDraft{added, removed})
+		removed.Holders = map[int]string{0: "n1"}
+		program := process.ReplicatedProgram{Group: "shop", Program: "new", NeedsSoleAccess: test.hasData}
+		node := NodeProposal{Nick: "n1", Programs: []process.ReplicatedProgram{program}}
+		planner := changePlanner{proposal: ReplicaProposal{Nodes: []NodeProposal{node}}}
+		planner.relatePrograms([]*changeDraft{added, removed})
 		if added.HasPredecessor() != test.wantsPredecessor || fmt.Sprint(added.Incompatible) != test.wantIncompatible {
 			t.Errorf("%s: got the predecessor %q and the incompatible programs %v",
 				test.name, added.Predecessor, added.Incompatible)

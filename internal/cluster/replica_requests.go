@@ -51,6 +51,8 @@ type replicaRequest struct {
 	outlivesClient bool
 	// repliesEarly is true if the reply waits only for the records to be stored. The request continues afterwards.
 	repliesEarly bool
+	// acceptsUnsaved is like ControlReplicas.AcceptsUnsaved.
+	acceptsUnsaved bool
 	// isDetached is true once no client waits for a reply.
 	isDetached bool
 	// steps is the highest requestState.steps so far, and progressAt is when it was reached.
@@ -64,6 +66,8 @@ type requestState struct {
 	isWaiting bool
 	// awaitsRollout suspends the timeout, because a roll-out has deadlines of its own.
 	awaitsRollout bool
+	// awaitsDependents suspends the timeout, because a DependentWait has a deadline of its own.
+	awaitsDependents bool
 	// awaitsSoak suspends the timeout while the request waits for the verdict on a Soak.
 	awaitsSoak bool
 	// steps grows as the request makes progress.
@@ -87,6 +91,7 @@ func (s *requestState) await(r ReplicaView) {
 	s.isWaiting = true
 	s.awaitsRollout = s.awaitsRollout || r.awaitsVerdict
 	if r.Info != nil {
+		s.awaitsDependents = s.awaitsDependents || r.Info.State == process.Stopping && r.Info.WaitsForOthers
 		s.steps += len(r.Info.Replica.FailedOn.Names())
 		s.needs = max(s.needs, startAttempts*r.Info.startTime()+r.Info.stopTime()+r.Info.Replica.CheckTimeout)
 	}
@@ -109,6 +114,9 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 		s.endSoak(r)
 		s.core.emit(Reply{ID: ev.ID, Result: true})
 		return true
+	case ListUnsavedReplicas:
+		s.core.emit(Reply{ID: ev.ID, Result: s.listUnsaved()})
+		return true
 	case Scale:
 		request, err = s.requestScale(r)
 	case ConfirmNode:
@@ -120,6 +128,7 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 		if !ok {
 			return false
 		}
+		control.AcceptsUnsaved = true // The request is one of Supvisors.
 		request, err = s.core.requestWithReplicas(r, control, ev.By)
 	}
 	if err == nil {
@@ -129,6 +138,12 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 		s.core.emit(Reply{ID: ev.ID, Err: err})
 		return true
 	}
+	s.beginRequest(ev, request)
+	return true
+}
+
+// beginRequest writes the settings of a request, and lets advanceRequests continue it.
+func (s *replicaScheduler) beginRequest(ev ClientRequest, request *replicaRequest) {
 	if change, _ := ev.Request.(ChangeSettings); change.Clock != 0 {
 		s.settings.writeAt(change.Clock, ev.By, request.records)
 	} else {
@@ -137,7 +152,6 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 	request.id = ev.ID
 	request.progressAt = s.core.currentTime()
 	s.requests = append(s.requests, request)
-	return true
 }
 
 // advanceRequests replies to the requests that have finished or timed out.
@@ -145,7 +159,7 @@ func (s *replicaScheduler) advanceRequests() {
 	s.beginMissedRestarts()
 	s.requests = slices.DeleteFunc(s.requests, func(r *replicaRequest) bool {
 		state := r.advance()
-		if state.steps > r.steps || state.awaitsRollout || state.awaitsSoak {
+		if state.steps > r.steps || state.awaitsRollout || state.awaitsSoak || state.awaitsDependents {
 			r.steps = state.steps
 			r.progressAt = s.core.currentTime()
 		}
@@ -153,6 +167,9 @@ func (s *replicaScheduler) advanceRequests() {
 			r.deadline = deadline
 		}
 		isSaving, storageErr := s.settings.judgeStorage(r.records, s.settings.nodesWithout(r.records))
+		if storageErr != nil && r.acceptsUnsaved && s.settings.isAppliedEverywhere(r.records) {
+			storageErr = nil
+		}
 		isUnfinished := state.isWaiting || isSaving
 		continues := isUnfinished && r.deadline.After(s.core.currentTime()) && s.state() != Final
 		mayReplyEarly := r.repliesEarly && !isSaving

@@ -14,7 +14,8 @@ import (
 //
 // A restart in turn has stages, and each begins when the replicas of the previous one serve. The first stage has all
 // replicas that are not RUNNING. Then each program has a stage for its unhealthy replicas, and finally one for those
-// that serve. Within these stages, the program's budget sets the pace.
+// that serve. The stages of a program come after those of its dependencies. Within a stage, the program's budget sets
+// the pace.
 
 // unreachableTimeout is how long a restart waits for a node to which the Master cannot send orders. The timeout leaves
 // time to elect a Master that reaches the node.
@@ -33,6 +34,8 @@ type replicaRestart struct {
 	spares    requestedSpares
 	// trials has an entry for each program to which the restart brings changed secrets.
 	trials []*secretsTrial
+	// childSoaks has an entry for each new child that has been RUNNING, if the request has a Soak.
+	childSoaks []*childSoak
 	// records holds the stored restarts that the request has begun. They get their clocks when they are written.
 	records []settings.Record
 	// haltReason is a clause that says why the restart stops no further replica, or "".
@@ -141,6 +144,7 @@ func (r *replicaRestart) advance(state *requestState) {
 	}
 	if r.control.InTurn {
 		r.advanceTrials(targets, state)
+		r.advanceChildSoaks(targets, state)
 		r.stopInTurn(targets)
 		r.spares.awaitRemoval(state)
 		return
@@ -340,7 +344,8 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 	if len(ready) == 0 || r.haltReason != "" {
 		return nil
 	}
-	next := slices.MinFunc(ready, func(a, b *restartTarget) int { return cmp.Compare(a.worth, b.worth) })
+	next := slices.MinFunc(withoutDependents(ready),
+		func(a, b *restartTarget) int { return cmp.Compare(a.worth, b.worth) })
 	awaited := next
 	if len(underWay) > 0 {
 		awaited = underWay[0]
@@ -367,6 +372,9 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 		}
 		return nil
 	}
+	if slices.ContainsFunc(r.childSoaks, (*childSoak).isSoaking) {
+		return nil
+	}
 	if r.awaitsSpare(next) {
 		return nil
 	}
@@ -381,8 +389,29 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 		limit = min(limit, 1)
 		// Repeating a halted restart must not cost a further replica, so the one with the latest secrets goes first.
 		stage = []*restartTarget{slices.MaxFunc(stage, compareSecrets)}
+	} else if r.needsFirstChildSoak(next.layout) {
+		limit = min(limit, 1)
+		stage = []*restartTarget{slices.MaxFunc(stage, compareStarts)} // The youngest child may be the one that has failed.
 	}
 	return stage[:min(len(stage), max(limit-len(underWay), 0))]
+}
+
+// withoutDependents omits the RUNNING targets that depend on a target of another program. If the dependencies form a
+// cycle that leaves nothing, it returns all targets.
+func withoutDependents(targets []*restartTarget) []*restartTarget {
+	isDependent := map[*layout]bool{}
+	for _, t := range targets {
+		if _, isKnown := isDependent[t.layout]; !isKnown && t.view.Info.DependsOn != "" {
+			isDependent[t.layout] = slices.ContainsFunc(targets, func(other *restartTarget) bool {
+				return other.layout != t.layout && t.view.Info.dependsOn(other.view.Info)
+			})
+		}
+	}
+	rest := matching(targets, func(t *restartTarget) bool { return t.worth == worthNothing || !isDependent[t.layout] })
+	if len(rest) == 0 {
+		return targets
+	}
+	return rest
 }
 
 // compareSecrets orders two old children by the age of their secrets.

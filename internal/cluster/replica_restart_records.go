@@ -12,8 +12,12 @@ import (
 // only removes it after a failure. Each node publishes which of these restarts it knew when a child began.
 // replica_restart_missed.go replaces the children that have missed one.
 
-// beginRestartRecords returns the records for the selections that cover all replicas of a service that should run.
+// beginRestartRecords returns the records for the selections that cover all replicas of a service that should run. A
+// restart with a Soak is not stored, because a Master that completed it would skip the soaks.
 func (s *replicaScheduler) beginRestartRecords(ctl *control) (records []settings.Record) {
+	if ctl.Soak > 0 {
+		return nil
+	}
 	for _, sel := range ctl.selections {
 		l := s.layoutOf(sel.program)
 		isLeftOut := func(v ReplicaView) bool { return !v.IsStopped && !sel.has(v) }
@@ -161,9 +165,8 @@ func (r *ReplicaStatus) setRestarts(known []settings.Record) {
 }
 
 // trackLocalChildren publishes the restarts of the local children that the Core has not seen begin. For a child that has
-// outlived its daemon, it compares the wall-clock times of its start and of each restart. The child of an earlier
-// release is credited with all restarts, because an upgrade in place must not restart anything.
-func (s *replicaScheduler) trackLocalChildren(p *program, isUpgrade bool) {
+// outlived its daemon, it compares the wall-clock times of its start and of each restart.
+func (s *replicaScheduler) trackLocalChildren(p *program) {
 	for _, q := range p.procs {
 		old := q.infos[s.self]
 		if !p.owns(old) || old.PID == 0 || old.Replica.TracksRestarts != s.settings.refusesSettings() {
@@ -171,7 +174,7 @@ func (s *replicaScheduler) trackLocalChildren(p *program, isUpgrade bool) {
 		}
 		info := *old
 		info.Replica.setRestarts(matching(s.settings.current.Restarts(info.Group, info.Program),
-			func(r settings.Record) bool { return isUpgrade || r.RestartClock() <= int64(info.Start*1e6) }))
+			func(r settings.Record) bool { return r.RestartClock() <= int64(info.Start*1e6) }))
 		for _, r := range s.settings.current.SecretChanges(info.Group) {
 			if r.Clock <= int64(info.Start*1e6) {
 				info.Replica.SecretsClock = max(info.Replica.SecretsClock, r.Clock)

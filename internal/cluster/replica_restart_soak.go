@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -33,13 +34,10 @@ type EndSoak struct {
 
 func (EndSoak) request() {}
 
-// secretsTrial is the state of one program to which a restart brings changed secrets.
-type secretsTrial struct {
-	// Halt is stored if the program fails. Its To is the clock of the secrets that are on trial.
-	settings.Halt
-	program process.Namespec
-	// soak is nil until a child with the secrets serves. subject identifies its replica, and requestClock is the clock
-	// of the last command for that replica when the soak began.
+// soakRun is the state of the soak of one child.
+type soakRun struct {
+	// soak is nil until a suitable child serves. subject identifies its replica, and requestClock is the clock of the
+	// last command for that replica when the soak began.
 	soak         *Soak
 	subject      copyID
 	requestClock int64
@@ -48,15 +46,29 @@ type secretsTrial struct {
 	failure string
 }
 
-func (t *secretsTrial) isOpen() bool    { return !t.hasPassed && t.failure == "" }
-func (t *secretsTrial) isSoaking() bool { return t.isOpen() && t.soak != nil }
+func (t *soakRun) isOpen() bool    { return !t.hasPassed && t.failure == "" }
+func (t *soakRun) isSoaking() bool { return t.isOpen() && t.soak != nil }
 
-func (t *secretsTrial) describeSubject() string {
+func (t *soakRun) begin(s *replicaScheduler, l *layout, subject *replica) {
+	s.lastSoakID++
+	t.soak = &Soak{ID: s.lastSoakID, Program: l.name, Replica: s.buildReplicaView(l, subject)}
+	t.subject, t.requestClock = subject.id(), subject.request.Clock
+}
+
+func (t *soakRun) describeSubject() string {
 	text := t.soak.Replica.Name.String() + " on " + t.soak.Replica.Nick
 	if t.soak.Replica.IsSpare {
 		return "the spare " + text
 	}
 	return text
+}
+
+// secretsTrial is the state of one program to which a restart brings changed secrets.
+type secretsTrial struct {
+	// Halt is stored if the program fails. Its To is the clock of the secrets that are on trial.
+	settings.Halt
+	program process.Namespec
+	soakRun
 }
 
 // trialOf returns the trial of a program, or nil.
@@ -117,7 +129,10 @@ func (r *replicaRestart) advanceTrials(targets []*restartTarget, state *requestS
 			continue
 		}
 		if t.isSoaking() {
-			r.watchSoak(l, t)
+			r.watchSoak(l, &t.soakRun, t.hasEndedAsBefore)
+			if t.hasPassed {
+				r.scheduler.removeHalt(t.program)
+			}
 		}
 		if t.soak == nil && r.needsSoak(l) && r.haltReason == "" {
 			r.beginSoak(l, t, targets)
@@ -154,17 +169,17 @@ func (r *replicaRestart) beginSoak(l *layout, t *secretsTrial, targets []*restar
 	}
 	for _, c := range candidates {
 		if v := s.buildReplicaView(l, c); v.runsWell() && v.hasSecretsOf(t.To) {
-			s.lastSoakID++
-			t.soak = &Soak{ID: s.lastSoakID, Program: l.name, Replica: v}
-			t.subject, t.requestClock = c.id(), c.request.Clock
+			t.begin(s, l, c)
 			return
 		}
 	}
 }
 
 // watchSoak fails a soak whose process has exited or is unhealthy. If the process is gone because of another command or
-// a lost node, watchSoak discards the soak, so that a new soak can begin.
-func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
+// a lost node, watchSoak discards the soak, so that a new soak can begin. An exit passes if isExcused returns true.
+func (r *replicaRestart) watchSoak(
+	l *layout, t *soakRun, isExcused func(before ReplicaView, ended *ProcessInfo, hasDomain bool) bool,
+) {
 	s := r.scheduler
 	subject := l.byID[t.subject]
 	if subject == nil || subject.holder() == nil {
@@ -178,14 +193,13 @@ func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 	case isGone, !isSame && isCommanded:
 		t.soak = nil
 	case !isSame && (h.info.State == process.Stopping || h.info.Replica.UnhealthyStop != ""):
-		t.failure = "its node has had to stop it; see supervisorctl why " + v.Name.String()
-	case !isSame && t.hasEndedAsBefore(r.control.before[l.controlledID(v)], h.info, l.options.HasDomain):
+		t.failure = "its node has had to stop it; see supervisorctl why " + shellword.Quote(v.Name.String())
+	case !isSame && isExcused(r.control.before[l.controlledID(v)], h.info, l.options.HasDomain):
 		t.hasPassed = true
-		s.removeHalt(t.program)
 	case !isSame:
 		t.failure = fmt.Sprintf("it has ended (%s); see supervisorctl crash %s",
-			cmp.Or(h.info.How, h.info.State.String()), l.name)
-		if !h.info.crashed() {
+			cmp.Or(h.info.How, h.info.State.String()), shellword.Quote(l.name.String()))
+		if !h.info.crashed() && r.control.Soak == 0 {
 			t.failure += ". Only if the program is meant to exit this soon, use --force"
 		}
 	case v.IsUnhealthy():
@@ -193,11 +207,16 @@ func (r *replicaRestart) watchSoak(l *layout, t *secretsTrial) {
 	}
 }
 
+// hasEndedAsBefore is like that of soakRun, but only a predecessor with other secrets can excuse the exit.
+func (t *secretsTrial) hasEndedAsBefore(before ReplicaView, ended *ProcessInfo, hasDomain bool) bool {
+	return !before.hasSecretsOf(t.To) && t.soakRun.hasEndedAsBefore(before, ended, hasDomain)
+}
+
 // hasEndedAsBefore reports whether the soaking child has exited by design, like a worker that limits its own lifetime.
 // before describes the replica when the restart began.
-func (t *secretsTrial) hasEndedAsBefore(before ReplicaView, ended *ProcessInfo, hasDomain bool) bool {
+func (t *soakRun) hasEndedAsBefore(before ReplicaView, ended *ProcessInfo, hasDomain bool) bool {
 	old, soaked := before.Info, t.soak.Replica.Info
-	if old == nil || before.Identifier != t.soak.Replica.Identifier || before.hasSecretsOf(t.To) {
+	if old == nil || before.Identifier != t.soak.Replica.Identifier {
 		return false
 	}
 	between := func(from, to float64) time.Duration { return time.Duration((to - from) * float64(time.Second)) }
@@ -218,22 +237,28 @@ func (r *replicaRestart) assessSoak(target *restartTarget, v ReplicaView) (Repli
 	if target == nil || target.layout == nil {
 		return v, false
 	}
-	switch t := r.trialOf(target.layout.name); {
-	case t == nil || t.soak == nil || t.hasPassed || t.subject != target.replica.id():
-		return v, false
-	case t.isSoaking():
-		v.Progress, v.Reason = ReplicaChanging, "its soak with the changed secrets has not ended"
-	default:
+	t, c := r.trialOf(target.layout.name), r.childSoakOf(target.layout.name, target.replica)
+	isOnTrial := t != nil && t.soak != nil && !t.hasPassed && t.subject == target.replica.id()
+	switch {
+	case isOnTrial && !t.isSoaking():
 		v.Progress, v.Reason = ReplicaStuck, "it has failed with the changed secrets: "+t.failure
+	case c != nil && c.failure != "":
+		v.Progress, v.Reason = ReplicaStuck, "it has failed its soak: "+c.failure
+	case isOnTrial:
+		v.Progress, v.Reason = ReplicaChanging, "its soak with the changed secrets has not ended"
+	case c != nil && c.isSoaking():
+		v.Progress, v.Reason = ReplicaChanging, "its soak has not ended"
+	default:
+		return v, false
 	}
 	return v, true
 }
 
 // hasFailedSoak reports whether a replica has failed its soak.
 func (r *replicaRestart) hasFailedSoak(v ReplicaView) bool {
-	return slices.ContainsFunc(r.trials, func(t *secretsTrial) bool {
-		return t.failure != "" && t.soak != nil && t.soak.Replica.Name == v.Name
-	})
+	hasFailed := func(t *soakRun) bool { return t.failure != "" && t.soak != nil && t.soak.Replica.Name == v.Name }
+	return slices.ContainsFunc(r.trials, func(t *secretsTrial) bool { return hasFailed(&t.soakRun) }) ||
+		slices.ContainsFunc(r.childSoaks, func(c *childSoak) bool { return hasFailed(&c.soakRun) })
 }
 
 // runsWell reports whether a replica is RUNNING, and neither a check nor the gate has found a fault.

@@ -21,7 +21,8 @@ func TestOnlyUsualExitPassesSoak(t *testing.T) {
 		"much shorter run":        {old: recycled, soaked: ProcessInfo{StartMono: 600}},
 		"same secrets":            {old: ProcessInfo{Restarts: 1, Replica: ReplicaStatus{SecretsClock: 1}}},
 	} {
-		trial := secretsTrial{Halt: settings.Halt{To: 1}, soak: &Soak{Replica: ReplicaView{Info: &test.soaked}}}
+		trial := secretsTrial{Halt: settings.Halt{To: 1}}
+		trial.soak = &Soak{Replica: ReplicaView{Info: &test.soaked}}
 		ended := ProcessInfo{State: process.Exited, Expected: !test.isCrash, WillRestart: true}
 		ended.StopMono = test.soaked.StartMono + 6
 		if got := trial.hasEndedAsBefore(ReplicaView{Info: &test.old}, &ended, false); got != test.want {

@@ -99,7 +99,7 @@ func (s *replicaScheduler) advanceScale(outcomes []ScaleOutcome) requestState {
 	for i := range outcomes {
 		o := &outcomes[i]
 		l := s.layoutOf(o.Program)
-		if l != nil && l.plan != nil && l.plan.IsCommitted {
+		if l != nil && l.plan != nil { // A roll-out may have begun after the request.
 			state.isWaiting = true
 			state.err = fault(Failed, "the count of %s is stored, and applies when its roll-out has ended", o.Program)
 			continue

@@ -14,18 +14,21 @@ import (
 // FailedSpare describes a spare or a moved replica that could not take over from a replica of a drained node.
 type FailedSpare struct {
 	Program process.Namespec `json:"program"`
-	// Version is only for earlier releases, which ignore the failure under any other version.
-	Version int `json:"version,omitempty"`
 	// Reason describes the failure. It is worded to fit into a longer message.
 	Reason string `json:"reason"`
+
+	release07FailedSpare
 }
 
 // findLeavingReplica returns the replica that needs a spare in order to leave its node, or nil.
 func (s *replicaScheduler) findLeavingReplica(l *layout) *replica {
-	if !s.supportsSpare(l) || l.isManualTask || l.data.IsSticky() {
+	if !l.options.AllowsSpare() || l.isManualTask || l.data.IsSticky() {
 		return nil
 	}
 	for _, r := range matching(l.regularReplicas(), (*replica).usesBudget) {
+		if l.needsSoleAccess(r) && !s.hasNodeThatDoubles() {
+			continue
+		}
 		if l.isVacating(r.holder().node) && s.lacksStandIn(l, r) && s.hasRoomForTwo(l) && !s.hasMoveFailed(l) {
 			return r
 		}
@@ -112,7 +115,7 @@ func (s *replicaScheduler) recordHaltedDrain(l *layout) {
 	}
 	s.core.log(Warn, "drain of %s: %s", l.name, reason)
 	drain := *cmp.Or(s.self.drain, &Drain{})
-	failed := FailedSpare{Program: l.name, Version: l.definition.Version, Reason: reason}
+	failed := FailedSpare{Program: l.name, Reason: reason}
 	drain.FailedSpares = append(slices.Clip(drain.FailedSpares), failed)
 	s.core.setLocalDrain(LocalKeepUnmovable{On: true, Drain: &drain})
 	s.touch(l.program)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -36,11 +37,12 @@ func (c *ReplicaChange) DescribeNoSpare() string {
 	if c.NoSpare == "" || (c.After != nil && c.After.MaxPerNode == 1) {
 		return ""
 	}
-	return fmt.Sprintf("%s has no spare, because %s: its requests go to other replicas or wait", c.Program, c.NoSpare)
+	return fmt.Sprintf("%s has no spare, because %s: its requests go to other replicas or wait", c.Program,
+		explainNoSpare07(c.NoSpare))
 }
 
 // planSpare gives a change its spare, or the reason why it has none. A program needs none if it has no domain, or no
-// RUNNING replica to replace.
+// RUNNING replica to replace. A program that needs sole access to its data gets neither, because that is no fault.
 func (p *changePlanner) planSpare(d *changeDraft, drafts []*changeDraft) {
 	if d.Before == nil || d.After == nil || !d.After.HasDomain || d.Before.IsJob {
 		return
@@ -50,6 +52,9 @@ func (p *changePlanner) planSpare(d *changeDraft, drafts []*changeDraft) {
 		return
 	}
 	n := d.targets[at]
+	if d.Before.Count == 1 && p.proposal.NeedsSoleAccess(&d.ReplicaChange, n.Nick) {
+		return
+	}
 	d.Spare = &Spare{Index: max(d.Before.Count, d.After.Count), Node: n.Nick}
 	reason := cmp.Or(d.After.SpareObstacle(), d.Before.SpareObstacle(), p.findJointStop(d), d.findStandIn(),
 		d.rejectSpareNode(n), p.checkSparePort(d, drafts))
@@ -62,7 +67,7 @@ func (p *changePlanner) planSpare(d *changeDraft, drafts []*changeDraft) {
 func (p *changePlanner) findJointStop(d *changeDraft) string {
 	switch {
 	case slices.ContainsFunc(p.proposal.Nodes, func(n NodeProposal) bool { return n.MovesFiles }):
-		return "the app stops while its files move to shared"
+		return "the app stops while its files move to the shared folder"
 	case d.After.HasAutoPort && !d.Before.HasAutoPort:
 		return "it changes to port=auto"
 	}
@@ -152,5 +157,6 @@ func (p *changePlanner) checkEarlyStops(d *changeDraft) error {
 		!slices.ContainsFunc(d.current.RegularReplicas(), isServingSurplus) {
 		return nil
 	}
-	return fmt.Errorf("%s: give that program other ports, or first run scale %s=%d", reason, d.Program, d.After.Count)
+	return fmt.Errorf("%s: give that program other ports, or first run scale %s=%d", reason,
+		shellword.Quote(d.Program.String()), d.After.Count)
 }

@@ -43,7 +43,7 @@ func (s *replicaScheduler) setSpareRequests(c *claimant, requests []SpareRequest
 
 // findSpareRequest returns a request for a spare of the program that can be fulfilled, or nil.
 func (s *replicaScheduler) findSpareRequest(l *layout) *SpareRequest {
-	if !s.supportsSpare(l) {
+	if !l.options.AllowsSpare() {
 		return nil
 	}
 	for _, asking := range matching(s.nodes, s.isConnected) {
@@ -63,7 +63,7 @@ func (s *replicaScheduler) findSpareRequest(l *layout) *SpareRequest {
 // canTakeSpare reports whether a requested spare can run on a node.
 func (s *replicaScheduler) canTakeSpare(l *layout, n *node) bool {
 	hasRoom := l.options.MaxPerNode == 0 || l.active[n] < l.options.MaxPerNode
-	return s.supportsSpare(l) && l.plan == nil && hasRoom && s.rejectNode(l, n) == ""
+	return l.options.AllowsSpare() && l.plan == nil && hasRoom && s.rejectNode(l, n) == ""
 }
 
 // requestedSpares holds the spares of one rolling restart or rebalance.
@@ -95,6 +95,10 @@ func newRequestedSpares(s *replicaScheduler, c *claimant, isForced bool) request
 func (p *requestedSpares) require(l *layout, r *replica, n *node) (delay, failure string) {
 	s := p.scheduler
 	if p.stages[l.name] == spareFailed || !s.canTakeSpare(l, n) || !s.lacksStandIn(l, r) {
+		return "", ""
+	}
+	// Only the requesting node applies this rule. A node with release 0.7 would wait for a spare that the Master denies.
+	if p.stages[l.name] == 0 && l.needsSoleAccess(r) {
 		return "", ""
 	}
 	p.stages[l.name] = max(p.stages[l.name], spareRequested)

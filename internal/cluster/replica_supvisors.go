@@ -92,7 +92,10 @@ func (c *Core) requestWithReplicas(r Request, part ControlReplicas, by caller.Ca
 	var results []error
 	if _, isSequence := r.(RestartSequence); isSequence || c.selectsUnreplicated(part.Names[0]) {
 		var err error
+		c.replicas.opening = &part
 		others, _, err = c.dispatchRequest(r, by)
+		c.replicas.opening = nil
+		c.shareRecords() // The holders of the replicas must know of the stops of their dependents first.
 		if isSequence && hasReason(err, AbnormalTermination) {
 			err = nil // Only the replicas need a start.
 		}
@@ -101,6 +104,14 @@ func (c *Core) requestWithReplicas(r Request, part ControlReplicas, by caller.Ca
 		}
 		results = append(results, err)
 	}
+	return c.joinReplicas(part, by, others, results)
+}
+
+// joinReplicas returns a request for the replicas in part, which also waits for others unless that is nil. results
+// holds the errors that the request for the other processes has had at once.
+func (c *Core) joinReplicas(
+	part ControlReplicas, by caller.Caller, others *pendingRequest, results []error,
+) (*replicaRequest, error) {
 	request, err := c.replicas.requestControl(part, by)
 	if err != nil {
 		return nil, err

@@ -64,10 +64,15 @@ type Modes struct {
 	Stopping  bool                     `json:"stopping,omitempty"`
 	Term      uint64                   `json:"term"`
 	Instances map[string]InstanceState `json:"instances,omitempty"`
-	// Protocol is the value of CurrentProtocol in the daemon that the node runs. Releases up to 0.4 do not send it.
+	// Protocol is the value of CurrentProtocol in the daemon that the node runs.
 	Protocol int `json:"protocol,omitempty"`
-	// HasOperated is true if the node has reached OPERATION since it last synchronized. Releases up to 0.5 do not send it.
+	// HasOperated is true if the node has reached OPERATION since it last synchronized.
 	HasOperated bool `json:"operated,omitempty"`
+	// HoldsStopOfAll is true from a user's "stop all" on the node until a user starts a service there.
+	HoldsStopOfAll bool `json:"stop_of_all,omitempty"`
+	// FollowsKill is true if the daemon continues the stops of a killed one. What a "stop all" had stopped on the node
+	// may then fail over, but does not return there.
+	FollowsKill bool `json:"follows_kill,omitempty"`
 	// Lost lists the processes that went down with their node and that no Master has repaired yet. It is
 	// published because a new Master may have missed the loss, for example if it is the lost node itself after
 	// a restart.
@@ -75,20 +80,24 @@ type Modes struct {
 	// PendingStarts lists the processes that this node plans to start once other starts or stops have finished.
 	// If the node is lost, the Master starts them.
 	PendingStarts []process.Namespec `json:"owed,omitempty"`
-	// Tickets has the details of the starts that this node owes. Releases up to 0.5 do not send it.
+	// Tickets has the details of the starts that this node owes.
 	Tickets []SharedTicket `json:"tickets,omitempty"`
 	// PendingStops lists the processes that a user has asked this node to stop, and that are not down yet. If the node
-	// is lost, the Master stops them. Releases up to 0.5 do not send it.
+	// is lost, the Master stops them.
 	PendingStops []process.Namespec `json:"pending_stops,omitempty"`
-	// Jobs names the applications for which this node has start or stop jobs. Earlier releases do not send it.
+	// Jobs names the applications for which this node has start or stop jobs.
 	Jobs []string `json:"jobs,omitempty"`
 	// Done lists the wait_exit programs that have exited as expected.
 	Done []Done `json:"done,omitempty"`
 	// ReplacedSteps lists the wait_exit programs that have succeeded on this node since it started, and whose status
 	// does not show that any more, because an update has replaced them.
 	ReplacedSteps []process.Namespec `json:"replaced_steps,omitempty"`
+	// StepClaims lists the steps that this node is about to order, or has ordered. StepGrants lists the claims of all
+	// nodes that this node has granted as the Master. See stepclaims.go.
+	StepClaims []StepClaim `json:"step_claims,omitempty"`
+	StepGrants []StepClaim `json:"step_grants,omitempty"`
 	// Updating names the managed applications whose processes this node is adding or replacing. The Master starts the
-	// new processes afterwards. Releases up to 0.4 do not send it.
+	// new processes afterwards.
 	Updating []string `json:"updating,omitempty"`
 	// Left lists the nodes that left the cluster at a user's request. They do not count as missing.
 	Left []string `json:"left,omitempty"`
@@ -149,6 +158,9 @@ type ProcessInfo struct {
 	// continues from the highest value that it has seen, which orders the changes even if the wall clocks
 	// differ. It is 0 if the node does not count changes.
 	Change uint64 `json:"change,omitempty"`
+	// Stamp is the clock of the latest Record that was known when the run of a managed process began. It is 0 if the
+	// node does not know that. See outdatedruns.go.
+	Stamp int64 `json:"stamp,omitempty"`
 
 	Expected bool   `json:"expected,omitempty"`
 	SpawnErr string `json:"spawnerr,omitempty"`
@@ -162,22 +174,25 @@ type ProcessInfo struct {
 	HasCrashed bool `json:"has_crashed,omitempty"`
 	Disabled   bool `json:"disabled,omitempty"`
 
+	// IsStoppedAfterFailure is as in process.Info.
+	IsStoppedAfterFailure bool `json:"stopped_after_failure,omitempty"`
+
 	// Restarts counts the automatic restarts since the last requested start.
 	Restarts int `json:"restarts,omitempty"`
-	// Repairs counts those Restarts that did not follow an expected exit. Releases up to 0.5 leave it at 0.
+	// Repairs counts those Restarts that did not follow an expected exit.
 	Repairs int `json:"repairs,omitempty"`
 	// FlappingUntil is when the process stops counting as flapping, in Unix seconds. See process.Info.Flapping.
 	FlappingUntil float64 `json:"flapping_until,omitempty"`
 
 	// NextRun is the next scheduled start, in Unix seconds.
 	NextRun float64 `json:"next_run,omitempty"`
-	// Job is true if the process runs on a schedule. Earlier releases do not send it.
+	// Job is true if the process runs on a schedule.
 	Job bool `json:"job,omitempty"`
-	// IsRejoining is as in process.Ownership. Releases up to 0.4 do not send it.
+	// IsRejoining is as in process.Ownership.
 	IsRejoining bool `json:"is_rejoining,omitempty"`
-	// Outcome is the latest outcome of a job. Earlier releases do not send it.
+	// Outcome is the latest outcome of a job.
 	Outcome process.Outcome `json:"outcome,omitzero"`
-	// DelayedRun is as in process.Info. Releases up to 0.5 do not send it.
+	// DelayedRun is as in process.Info.
 	DelayedRun int64 `json:"delayed_run,omitempty"`
 
 	// Services lists the services that the process offers, in the format of process.JoinServices.
@@ -198,6 +213,9 @@ type ProcessInfo struct {
 	IsUnready bool         `json:"is_unready,omitempty"`
 	Gate      process.Gate `json:"gate,omitzero"`
 
+	// DependsOn has the names in the options depends_on and restart_with.
+	DependsOn process.NameList `json:"depends_on,omitempty"`
+
 	// Waiting describes what a STARTING process is waiting for.
 	Waiting string `json:"waiting,omitempty"`
 	// WaitsForOthers is true if a STARTING or STOPPING process is waiting for other processes, a lease or an
@@ -206,8 +224,7 @@ type ProcessInfo struct {
 	// BlockedBy names a dependency of a STARTING process that will not become ready without intervention.
 	BlockedBy string `json:"culprit,omitempty"`
 
-	// The following fields are machine-readable forms of SpawnErr, Waiting and By. Earlier releases do not send
-	// them, so fillLegacyKinds derives them from the texts.
+	// The following fields are machine-readable forms of SpawnErr, Waiting and By.
 	SpawnErrKind process.SpawnErrKind `json:"spawnerr_kind,omitempty"`
 	WaitKind     process.WaitKind     `json:"wait_kind,omitempty"`
 	Awaited      process.NameList     `json:"awaited,omitempty"`
@@ -216,8 +233,7 @@ type ProcessInfo struct {
 	Origin Origin `json:"origin,omitempty"`
 
 	RunPolicy RunPolicy `json:"run_policy,omitempty"`
-	// LacksAutostart is true if RunPolicy is RunAlways although the program has autostart=false. Releases up to 0.5 do
-	// not send it.
+	// LacksAutostart is true if RunPolicy is RunAlways although the program has autostart=false.
 	LacksAutostart bool `json:"lacks_autostart,omitempty"`
 
 	// IsReplica is true for a process of a program with replicas. Replica is zero otherwise.
@@ -236,8 +252,7 @@ type ProcessInfo struct {
 	FatalRetries int `json:"fatal_retries,omitempty"`
 	// EndsWithNode is true if the process is STOPPING or STOPPED because its node is shutting down.
 	EndsWithNode bool `json:"ends,omitempty"`
-	// IsLeftover is true if the process is STOPPING because it has outlived a killed daemon; see leftovers.go. Releases
-	// up to 0.6 do not send it.
+	// IsLeftover is true if the process is STOPPING because it has outlived a killed daemon; see leftovers.go.
 	IsLeftover bool `json:"leftover,omitempty"`
 
 	// StartTime is how many seconds a start may take. If it is 0, StartSecs applies.
@@ -256,7 +271,6 @@ type Origin string
 
 // The values of Origin.
 const (
-	OriginUnknown Origin = ""        // The node runs an earlier release that sends no origin.
 	OriginUser    Origin = "user"    // A client requested the change, on the node or through the cluster.
 	OriginCluster Origin = "cluster" // A sequence or a strategy of the cluster ordered the change.
 	OriginRollout Origin = "rollout" // A roll-out caused the change.
@@ -337,7 +351,8 @@ type Report struct {
 	Epoch    string        `json:"epoch"`
 	Seq      uint64        `json:"seq"`
 	Options  SharedOptions `json:"options"`
-	// Core is the core_identifiers option. It is nil if the node runs a release that does not send it.
+	// Core is the core_identifiers option. It is nil if the daemon has only been upgraded in place since a release
+	// that did not hand the option over.
 	Core      []string      `json:"core_identifiers"`
 	Modes     Modes         `json:"modes"`
 	Tick      Tick          `json:"tick"`
@@ -356,10 +371,9 @@ type Report struct {
 	Drain         *Drain `json:"drain,omitempty"`
 	// Records is the desired state of the cluster, including the records that other nodes wrote.
 	Records []Record `json:"records,omitempty"`
-	// Assignments lists the nodes of the processes with @ or #, whichever node assigned them. Releases up to 0.5 do not
-	// send it.
+	// Assignments lists the nodes of the processes with @ or #, whichever node assigned them.
 	Assignments []NodeAssignment `json:"assignments,omitempty"`
-	// Replicas is nil if the node runs a release without replicas.
+	// Replicas describes the replicated programs and the settings of the node.
 	Replicas *ReplicaReport `json:"replicas,omitempty"`
 }
 
@@ -370,7 +384,7 @@ type Drain struct {
 	Held    []string `json:"held,omitempty"`     // Held lists the managed processes that were up before the drain.
 	// IsForced is true if a replica moves even if its spare fails, or its page is bad on the new node.
 	IsForced bool `json:"forced,omitempty"`
-	// Attempt counts the drain requests since the start of the daemon. Releases up to 0.4 send 0.
+	// Attempt counts the drain requests since the start of the daemon.
 	Attempt int `json:"attempt,omitempty"`
 	// FailedSpares holds the failures of this attempt. It is set by the Core of the drained node.
 	FailedSpares []FailedSpare `json:"failed_spares,omitempty"`
@@ -379,12 +393,8 @@ type Drain struct {
 // Delta is one change of a Report. Exactly one field is set, except that Drain accompanies KeepUnmovable.
 type Delta struct {
 	ModesChange *ModesChange `json:"change,omitempty"`
-	// Releases up to 0.4 send one of the next three fields in place of ModesChange: the whole Modes, one entry of
-	// Modes.Instances, or the entries that were removed from Modes.PendingStarts. A node that rejoins also sends the
-	// whole Modes once.
-	Modes          *Modes             `json:"modes,omitempty"`
-	Instance       *SeenInstance      `json:"instance,omitempty"`
-	ResolvedStarts []process.Namespec `json:"paid,omitempty"`
+	// Modes is sent once by a node that rejoins, as the base of its next ModesChange.
+	Modes *Modes `json:"modes,omitempty"`
 
 	Tick *Tick `json:"tick,omitempty"`
 	// Process is the status of a process that was added, changed, enabled or disabled.
@@ -395,18 +405,18 @@ type Delta struct {
 
 	Availability *Availability `json:"standing,omitempty"`
 
-	Shutdown *NodeShutdown `json:"ending,omitempty"`
-	// Ended replaces Process for a process that is stopping or stopped while its node shuts down.
-	Ended         *ProcessInfo `json:"ended,omitempty"`
-	KeepUnmovable *bool        `json:"spares,omitempty"`
-	Drain         *Drain       `json:"drain,omitempty"`
+	Shutdown      *NodeShutdown `json:"ending,omitempty"`
+	KeepUnmovable *bool         `json:"spares,omitempty"`
+	Drain         *Drain        `json:"drain,omitempty"`
 
-	// Records holds new records of the desired state. Earlier releases ignore them.
+	// Records holds new records of the desired state.
 	Records []Record `json:"records,omitempty"`
-	// Assignments holds assignments that the peers may lack. Releases up to 0.5 ignore it.
+	// Assignments holds assignments that the peers may lack.
 	Assignments []NodeAssignment `json:"assignments,omitempty"`
-	// Replicas holds changes of replicated programs and of settings. Earlier releases ignore them.
+	// Replicas holds changes of replicated programs and of settings.
 	Replicas *ReplicaReport `json:"replicas,omitempty"`
+
+	release07Delta
 }
 
 // SeenInstance is the state of one instance as a node sees it.

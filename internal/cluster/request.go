@@ -26,7 +26,7 @@ func fault(reason Reason, format string, args ...any) error {
 
 // handleRequest replies to a request immediately, or keeps the request until its job has finished.
 func (c *Core) handleRequest(ev ClientRequest) {
-	if c.replicas.handleRequest(ev) {
+	if c.delayRestart(ev) || c.replicas.handleRequest(ev) {
 		return
 	}
 	if r, ok := ev.Request.(StartMissing); ok {
@@ -44,6 +44,9 @@ func (c *Core) handleRequest(ev ClientRequest) {
 
 func (c *Core) cancelRequest(id uint64) {
 	c.replicas.cancelRequest(id)
+	for _, d := range c.delayedRestarts {
+		d.isDetached = d.isDetached || d.request.ID == id
+	}
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.id == id })
 	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool { return r.id == id })
 }
@@ -129,6 +132,11 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 		return nil, true, c.endSync(r.Master)
 	case ForgetInstance:
 		return nil, true, c.requestForget(r.Identifier)
+	case CarryStop:
+		c.carryStop(r)
+		return nil, true, nil
+	case SkipSteps:
+		return c.requestSkipSteps(r, cause)
 	case ForgetOld:
 		c.forgetOld(r.Since)
 		return nil, true, nil
@@ -145,8 +153,8 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 func checkRequest(state, effective State, r Request) error {
 	wanted := []State{Operation}
 	switch r.(type) {
-	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld, StartMissing,
-		ControlReplicas, Scale, Rebalance, ChangeSettings:
+	case WhatIf, WhatIfEnds, WhatIfDrained, ForgetInstance, ForgetOld, StartMissing, SkipSteps,
+		ControlReplicas, Scale, Rebalance, ChangeSettings, CarryStop:
 		return nil
 	case StopApplication, StopProcesses:
 		wanted = []State{Operation, Conciliation}
@@ -198,8 +206,17 @@ func (c *Core) lookupProcesses(namespec string) ([]*proc, error) {
 }
 
 func (c *Core) endSync(master string) error {
+	if n := c.awaitedOlderNode(); n != nil {
+		return fault(BadState, "%s", n.downReason.Reason)
+	}
 	if c.self.modes.Master != "" {
 		return fault(BadState, "Supvisors synchronization ending")
+	}
+	if c.awaitsPythonNode() {
+		c.python.isIgnored = true
+		if !c.cfg.Sync[rules.SyncUser] {
+			return nil
+		}
 	}
 	if !c.cfg.Sync[rules.SyncUser] {
 		return fault(NotApplicable, "USER expected in synchro_options")

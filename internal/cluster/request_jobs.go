@@ -123,7 +123,7 @@ func (c *Core) requestStartApplication(r StartApplication, cause Cause) (*pendin
 	if slices.ContainsFunc(app.services(), isStaying) {
 		return nil, nil, fault(AlreadyStarted, "%s", r.Name)
 	}
-	c.recordApplicationRequest(app, IntentRun, cause)
+	c.recordApplicationRequest(app, IntentRun, false, cause)
 	tickets := c.startApplication(app, r.Strategy, cause)
 	c.runJobs()
 	if !app.startJob.isActive() {
@@ -144,7 +144,7 @@ func (c *Core) requestStopApplication(r StopApplication, cause Cause) (*pendingR
 	}
 	// The stop is recorded even if nothing runs: that is how a user accepts that a failed application stays down.
 	c.recordUnsequencedStop(app, cause)
-	c.recordApplicationRequest(app, IntentStop, cause)
+	c.recordApplicationRequest(app, IntentStop, true, cause)
 	wasUp := app.isUp() || slices.ContainsFunc(app.procs, (*proc).isRestarting)
 	if wasUp || slices.ContainsFunc(app.procs, c.isBeingStarted) {
 		c.stopApplication(app, false, cause)
@@ -173,7 +173,7 @@ func (c *Core) requestRestartApplication(r RestartApplication, cause Cause) (*pe
 	}
 	mayStillRun := watchOldCopies(app.procs)
 	c.recordUnsequencedStop(app, cause)
-	c.recordApplicationRequest(app, IntentRun, cause)
+	c.recordApplicationRequest(app, IntentRun, true, cause)
 	tickets := c.restartApplication(app, r.Strategy, cause)
 	c.runJobs()
 	if !c.hasJob(app) {
@@ -316,7 +316,7 @@ func (c *Core) requestRestartProcesses(r RestartProcesses, cause Cause) (*pendin
 		return nil, true, nil
 	}
 	mayStillRun := watchOldCopies(procs)
-	c.recordProcessRequest(procs, IntentRun, cause)
+	c.recordRestartRequest(procs, cause)
 	var tickets []*ticket
 	for _, p := range procs {
 		t := newSingleTicket(p, r.Strategy, r.ExtraArgs, cause)
@@ -340,7 +340,7 @@ func (c *Core) requestRestartSequence(r RestartSequence, cause Cause) (*pendingR
 		return nil, nil, fault(BadState, "jobs in progress")
 	}
 	for _, app := range matching(c.apps, c.needsDistribution) {
-		c.recordApplicationRequest(app, IntentRun, cause)
+		c.recordApplicationRequest(app, IntentRun, false, cause)
 		for _, p := range c.listSequence(app) {
 			c.issue(newTicket(p, plan.Rerun, Cause{Kind: BySequence}))
 		}

@@ -301,9 +301,10 @@ func TestWaiting(t *testing.T) {
 			t.Errorf("answered all the same: %s", got)
 		}
 	})
-	t.Run("an election ends the wait", func(t *testing.T) {
+	t.Run("an election after a suspension ends the wait", func(t *testing.T) {
 		l := newLab(t)
 		l.ask(StartApplication{Name: "shop", Wait: true})
+		l.resumeFromSuspension()
 		l.peerModes("n2", l.modes(Election, ""))
 		l.wantState(Election)
 		if got := l.answer(1); got != "NOT_RUNNING: shop" {

@@ -17,16 +17,25 @@ const noResource = "No resource available"
 // retryOnOtherNode returns a ticket to waiting after its start has failed on its node.
 func (c *Core) retryOnOtherNode(t *ticket, reason string) {
 	c.log(Warn, "process %s did not start on %s: %s", t.Process, t.node, reason)
-	// Another node ordered this start, and that node is responsible for the retry.
-	if t.hasStarted && !t.isOrderedHere {
-		c.endTicket(t)
-		c.applyStartingFailure(t)
+	switch {
+	case t.followsStep() && t.hasLostItsNode(): // The run has no result to adopt, so the ticket resumes.
+	case t.followsStep():
+		t.awaitRetryOfStep()
+		return
+	case t.hasStarted && !t.isOrderedHere: // Another node ordered this start, and is responsible for the retry.
+		c.adoptFailure(t)
 		return
 	}
 	t.failedOn.add(t.node, reason)
 	t.returnToWaiting()
 	t.IsRetry = true
 	t.noteChangeCount()
+}
+
+// hasLostItsNode reports whether the node of a ticket that is under way is lost, or has stopped the process to shut down.
+func (t *ticket) hasLostItsNode() bool {
+	info := t.proc.infos[t.node]
+	return t.node.state != InstanceRunning || info == nil || info.HasEndedWithNode()
 }
 
 // relocateStarts retries on other nodes the starts that were in progress on a lost node, and ends the reservations of
@@ -36,7 +45,7 @@ func (c *Core) relocateStarts(gone *node) {
 		switch {
 		case !t.IsUnderWay:
 			t.node = nil
-		case t.isOrderedHere || !t.hasStarted:
+		case t.isOrderedHere || !t.hasStarted || t.followsStep():
 			c.clearLoss(t.proc)
 			c.retryOnOtherNode(t, "the instance was lost")
 		}
@@ -59,13 +68,9 @@ func (c *Core) markSurplusStarts(gone *node) {
 
 // orderCause returns the cause with which the start of a ticket is ordered. The cluster never stops a user's copy to end
 // a conflict, so a start that may turn out to be surplus counts as the cluster's. It stays the user's if the user has
-// decided about the copy on the lost node, by stopping that copy or by overriding its freeze.
+// decided about the copy on the lost node, by overriding its freeze.
 func (c *Core) orderCause(t *ticket) Cause {
-	if !t.mayBeSurplus || !t.cause.isUser() || !t.proc.isManaged() {
-		return t.cause
-	}
-	isStopOfProcess := func(stop missedStop) bool { return stop.process == t.Process }
-	if t.OverridesFreeze || slices.ContainsFunc(c.missedStops, isStopOfProcess) {
+	if !t.mayBeSurplus || !t.cause.isUser() || !t.proc.isManaged() || t.OverridesFreeze {
 		return t.cause
 	}
 	return Cause{Kind: BySequence}

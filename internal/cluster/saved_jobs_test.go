@@ -20,7 +20,7 @@ const coldStartRules = `<application name="shop"><start_sequence>1</start_sequen
 	</programs></application>`
 
 // interruptedSequences lists sequences that an upgrade in place interrupts. The directory testdata/saved holds the
-// state that release 0.5 saves after each begin.
+// state that release 0.7 saves after each begin.
 var interruptedSequences = map[string]struct {
 	begin  func(*testing.T) *lab
 	resume func(*lab)
@@ -78,11 +78,11 @@ var interruptedSequences = map[string]struct {
 	},
 }
 
-func TestSequencesSurviveUpgradeFromRelease05(t *testing.T) {
+func TestSequencesSurviveUpgradeFromRelease07(t *testing.T) {
 	for name, sequence := range interruptedSequences {
 		t.Run(name, func(t *testing.T) {
 			l := sequence.begin(t)
-			data, err := os.ReadFile(filepath.Join("testdata", "saved", name+".0.5.json"))
+			data, err := os.ReadFile(filepath.Join("testdata", "saved", name+".0.7.json"))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -85,7 +85,8 @@ func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, c
 	procs := run.procs()
 	if !run.starts() {
 		named := matching(procs, func(p *proc) bool {
-			return len(p.running) > 0 || c.isBeingStarted(p) || c.intentOf(p) == IntentDeferred || c.isDesired(p)
+			return len(p.running) > 0 || c.isBeingStarted(p) || c.intentOf(p) == IntentDeferred || c.isDesired(p) ||
+				c.isStoppedByUser(p)
 		})
 		c.recordProcessRequest(named, IntentStop, cause)
 		for _, p := range named {
@@ -114,11 +115,12 @@ func (c *Core) planSequence(run *sequenceRun, strategy rules.StartingStrategy, c
 			m.ticket.IsOutOfOrder = true
 			m.ticket.ignoresExit = true
 		}
-		if kind != plan.Complete || !c.isDone(p) {
-			c.recordProcessRequest([]*proc{p}, IntentRun, cause)
-		}
-		if run.stops() {
+		switch {
+		case run.stops():
+			c.recordRestartRequest([]*proc{p}, cause)
 			c.stopProcess(p, nil, false, cause)
+		case kind != plan.Complete || !c.isDone(p):
+			c.recordProcessRequest([]*proc{p}, IntentRun, cause)
 		}
 	}
 	c.issueAfterStop(mapSlice(run.members, func(m *sequenceMember) *ticket { return m.ticket })...)

@@ -80,6 +80,9 @@ func (m *sequenceMember) lastAttempt(nodes []*node) (last *node) {
 		if isStopped && now.StartMono == before.StartMono {
 			continue // The earlier run has ended, and none has followed.
 		}
+		if now.HasEndedWithNode() && m.ticket.hasStarted && m.ticket.node != n {
+			continue // This run ended with its node, and the ticket now follows a run on another node.
+		}
 		if last == nil || now.Change > m.proc.infos[last].Change {
 			last = n
 		}

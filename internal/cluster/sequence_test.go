@@ -101,6 +101,7 @@ func TestSequenceHaltsAtStepOutsideTargets(t *testing.T) {
 	l := sequenceLab(t, "ABORT")
 	l.process("n1", "shop:web", process.Stopping, process.Stopped)
 	l.process("n2", "shop:migrate", process.Starting, process.Running)
+	l.peerRecord("n2", "shop:migrate", IntentRun)
 	request := shopSequence(SequenceComplete, "", "web")
 	l.ask(request)
 	l.wantOrders()

@@ -20,8 +20,6 @@ type adoption struct {
 	followedMove string
 	// published is the summary that the peers know.
 	published *identity.AppSummary
-	// hasPublishedChanges is true if the node has published only changes since its last whole summary.
-	hasPublishedChanges bool
 	// displaced holds the records that are out of use, until the driver has written them.
 	displaced []settings.Displaced
 }
@@ -143,7 +141,7 @@ func (s *settingsStore) fateOf(name string, peer *node, known settings.Set) iden
 	case slices.Contains(appSummaryOf(s.self).Move.Found, name) && !own.hasApp(name):
 		claim = identity.HasApp
 	case peer.settings.appSummary == nil:
-		// An earlier release does not name its apps.
+		// The peer has not named its apps yet.
 		if known.HasCommands(name) {
 			claim = identity.HasApp
 		}

@@ -12,7 +12,7 @@ func TestAppSummaryIsSharedAsChanges(t *testing.T) {
 	peer := l.c.replicas.nodes[1]
 	summary := func(sum string) identity.AppSummary {
 		installed := map[string]identity.Installed{"mail": {Sum: "m"}, "shop": {Sum: sum}}
-		return identity.AppSummary{Apps: []string{"mail", "shop"}, Installed: installed, KnowsChanges: true}
+		return identity.AppSummary{Apps: []string{"mail", "shop"}, Installed: installed}
 	}
 	// install returns what the node publishes after a deploy.
 	install := func(sum string) *ReplicaReport {
@@ -34,14 +34,7 @@ func TestAppSummaryIsSharedAsChanges(t *testing.T) {
 	}
 	l.c.replicas.applyReplicaReport(peer, whole)
 	l.c.replicas.applyReplicaDelta(peer, changes)
-	if got, want := appSummaryOf(peer), summary("b"); !reflect.DeepEqual(got, want) {
+	if got, want := appSummaryOf(peer), summary("b").ForRelease07(); !reflect.DeepEqual(got, want) {
 		t.Errorf("rebuilt summary = %+v, want %+v", got, want)
-	}
-
-	l.c.replicas.applyReplicaDelta(peer, &ReplicaReport{AppSummary: &identity.AppSummary{}})
-	for _, sum := range []string{"b", "c"} {
-		if got := install(sum); got.AppSummary == nil {
-			t.Errorf("beside an older daemon, the node publishes %+v, want its whole summary", got)
-		}
 	}
 }

@@ -31,7 +31,7 @@ func (s *settingsStore) ensureLineage() {
 
 // setLineage publishes the current settings under another lineage.
 func (s *settingsStore) setLineage(lineage settings.Lineage) {
-	s.self.settings = nodeSettings{isSupported: true, lineage: lineage, appSummary: s.self.settings.appSummary}
+	s.self.settings = nodeSettings{lineage: lineage, appSummary: s.self.settings.appSummary}
 	s.needsSave = true
 	s.fetchAt = s.core.currentTime()
 	s.replicas.touchAll()
@@ -57,7 +57,7 @@ func (s *settingsStore) reviewLineage() {
 			s.ensureLineage()
 		}
 	case master.modes.State.hasActiveMaster() && master.seesRunning(s.self):
-		// A Master that knows of app summaries is about to leave a displaced lineage.
+		// A Master that has published its apps is about to leave a displaced lineage.
 		if !s.sharesLineage(master) && (master.settings.appSummary == nil || s.rankOf(master) != displacedRank ||
 			s.rankOf(s.self) <= displacedRank) {
 			s.adoptLineage(master)
@@ -77,8 +77,8 @@ func (s *settingsStore) bestLineage() *node {
 		if lineage.ID == "" || lineage.ID == best.settings.lineage.ID || s.isContested(n) {
 			continue
 		}
-		// The settings of a standalone daemon must not apply to programs that the Master has of its own. But an earlier
-		// release would delete its secrets if it had to follow.
+		// The settings of a standalone daemon must not apply to programs that the Master has of its own. But the
+		// fate of its secrets is unknown until it has published its apps.
 		wouldLoseSecrets := n.settings.appSummary == nil &&
 			slices.ContainsFunc(n.settings.stored.All(), settings.Record.HasSecret)
 		if lineage.IsStandalone && s.replicas.offersPrograms() && !wouldLoseSecrets && s.rankOf(best) == noLineageRank {

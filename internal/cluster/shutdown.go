@@ -21,8 +21,8 @@ func (e NodeShutdown) String() string {
 	return "it is shutting down"
 }
 
-// handleLocalShutdown announces the shutdown of the local node. It also makes the node Reserved, because
-// earlier releases ignore the announcement and understand only the availability.
+// handleLocalShutdown announces the shutdown of the local node. It also makes the node Reserved, so that
+// no process is placed on it any more.
 func (c *Core) handleLocalShutdown(e NodeShutdown) {
 	c.share(Delta{Shutdown: &e})
 	c.setShutdown(c.self, &e)
@@ -51,16 +51,6 @@ func (n *node) endsWithNode(before, info *ProcessInfo) bool {
 	}
 	isInvoluntary := info.EndsWithNode || info.crashed()
 	return before.State.IsRunning() && isInvoluntary
-}
-
-// processDelta returns the Delta that publishes a change of a local process. Stops during a shutdown use
-// Delta.Ended, which earlier releases ignore. Those releases see the process as up until the node has left, and
-// then repair it.
-func (c *Core) processDelta(info *ProcessInfo) Delta {
-	if c.self.shutdown != nil && !info.State.IsRunning() {
-		return Delta{Ended: info}
-	}
-	return Delta{Process: info}
 }
 
 // waitsForNode reports whether the repair of a process must wait for a node that is shutting down. That is the

@@ -17,7 +17,7 @@ func (l *lab) end(namespec string, byNode bool, states ...process.State) {
 	for _, s := range states {
 		info := *l.proc(namespec).infos[l.c.byID["n2"]]
 		info.State, info.EndsWithNode = s, byNode
-		l.delta("n2", Delta{Ended: &info})
+		l.delta("n2", Delta{Process: &info})
 	}
 }
 
@@ -122,9 +122,9 @@ func TestLossAmidRestart(t *testing.T) {
 		}, []string{"start_process shop:db on n1"}},
 		"shut down": {func(l *lab) {
 			l.delta("n2", Delta{Shutdown: &NodeShutdown{}})
-			l.delta("n2", Delta{Ended: l.db(process.Stopping, false)})
+			l.delta("n2", Delta{Process: l.db(process.Stopping, false)})
 			l.wantOrders()
-			l.delta("n2", Delta{Ended: l.db(process.Stopped, false)})
+			l.delta("n2", Delta{Process: l.db(process.Stopped, false)})
 		}, []string{"start_process shop:db on n1"}},
 		"stopped by a user, then lost": {func(l *lab) {
 			l.delta("n2", Delta{Process: l.db(process.Stopping, false)})

@@ -18,6 +18,9 @@ func (c *Core) advanceStarts() (hasChanged bool) {
 			j.endWaitForStop()
 		}
 	}
+	for t := range c.starter.tickets() {
+		t.awaitsGrant = false
+	}
 	c.releasePins()
 	needsVerdict := func(t *ticket) bool { return !t.IsUnderWay || c.describeProcess(t.proc).Want == plan.WantStop }
 	if c.starter.has(needsVerdict) {
@@ -59,12 +62,16 @@ func (c *Core) obeyVerdict(t *ticket, v plan.Verdict) (hasChanged bool) {
 		if t.IsRetry && c.self.shutdown != nil && !c.isMaster() {
 			return false
 		}
+		if c.mayBeTakenOver(t) {
+			return false
+		}
 		if t.OnlyOn == "" && t.proc.app.startJob.isLosingHome() {
 			return false
 		}
 		t.beginSequence()
 		c.launch(t, v.Obstacles)
-		return !t.IsUnderWay || t.proc.ticket != t
+		isAtRest := t.IsUnderWay || t.awaitsGrant
+		return !isAtRest || t.proc.ticket != t
 	case v.Reason == plan.NeedsStep:
 		return c.issueSteps(t, v.Steps)
 	case v.IsUnwatched:
@@ -90,6 +97,7 @@ func (t *ticket) beginSequence() {
 // followRun makes a ticket wait for the copy of its process that is already up, instead of starting another.
 func (c *Core) followRun(t *ticket) {
 	t.node = t.proc.leadingCopy()
+	t.hasSeenFailure = false
 	t.IsUnderWay = true
 	c.updateStart(t)
 }
@@ -156,6 +164,10 @@ func (c *Core) launch(t *ticket, obstacles []plan.Obstacle) {
 	case n == nil:
 		c.reportPlacement(t, rejected)
 		c.giveUpStart(t, rejected)
+	case !c.claimStep(t):
+		// The node stays reserved, and the ticket passes plan.Decide again until the Master grants the claim.
+	case t.hasSeenFailure:
+		c.adoptFailure(t)
 	default:
 		c.orderStart(t, rejected)
 	}
@@ -199,6 +211,7 @@ func (c *Core) orderStart(t *ticket, rejected rejections) {
 		Cause:     c.orderCause(t),
 		Strategy:  t.strategy,
 		Moved:     t.proc.lostWithNode(),
+		Stamp:     c.latestClock(t.proc),
 	})
 }
 

@@ -23,6 +23,8 @@ type StartMissing struct {
 	// Node is the nick of the only node on which processes may start. It is empty for any node. A step with the
 	// step_scope HOST that Also lists runs on this node even if it has finished elsewhere; see lacksHostStep.
 	Node string
+	// Changed names the steps in Scope that run although they have finished, unless they have run with their new command.
+	Changed ChangedSteps
 	// IsByUser is true if a user has asked for the starts, and not a roll-out. Node must then be empty.
 	IsByUser bool
 }
@@ -123,7 +125,9 @@ func (c *Core) planRequest(r *missingRequest, app *application) {
 		if c.becomesDesired(p, slices.Contains(r.Also, p.ns)) {
 			c.amendRecord(p, IntentRun)
 		}
-		if c.isDesired(p) && p.isDown() && (r.Node == "" || c.mayRunOn(p, c.nodeByNick(r.Node))) {
+		if c.isChangedStepDue(r, p) {
+			c.runChangedStep(r, p)
+		} else if c.isDesired(p) && p.isDown() && (r.Node == "" || c.mayRunOn(p, c.nodeByNick(r.Node))) {
 			t := newTicket(p, plan.Rollout, r.cause)
 			t.limitedTo = r.Node
 			c.issue(t)
@@ -175,8 +179,7 @@ func (p *proc) isDown() bool {
 // canPlan reports whether the local node may plan starts for an application without interfering with the jobs
 // or repairs of any node.
 func (c *Core) canPlan(app *application) bool {
-	isWorking := func(n *node) bool { return n != c.self && n.modes.worksOn(app.name) }
-	return !c.hasJob(app) && !c.isBeingRepaired(app) && !slices.ContainsFunc(c.runningNodes(), isWorking)
+	return !c.hasJob(app) && !c.isBeingRepaired(app) && !c.hasJobOnPeer(app)
 }
 
 // isBeingRepaired reports whether the local node is stopping the application, a failure of the application awaits its
@@ -216,7 +219,13 @@ func (c *Core) resultOf(r *missingRequest) StartResult {
 		result.Missing = append(result.Missing, m)
 	}
 	for _, ns := range distinct(r.attempted) {
-		if p := c.find(ns); p != nil && (p.state == process.Running || (p.state == process.Exited && p.expected)) {
+		p := c.find(ns)
+		if p == nil || slices.ContainsFunc(result.Missing, func(m Missing) bool { return m.Process == ns }) {
+			continue
+		}
+		if reason := c.explainChangedStep(r, p); reason != "" {
+			result.Missing = append(result.Missing, Missing{Process: ns, Kind: MissingFailed, Reason: reason})
+		} else if p.state == process.Running || (p.state == process.Exited && p.expected) {
 			result.Started = append(result.Started, ns)
 		}
 	}

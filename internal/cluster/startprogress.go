@@ -15,6 +15,7 @@ import (
 // without success, even if the ticket stays for another attempt.
 func (c *Core) updateStart(t *ticket) (failed bool) {
 	t.followOwner()
+	t.followRemainingCopy()
 	p, info := t.proc, t.proc.infos[t.node]
 	t.IsUnderWay = true
 	t.hasStarted = true
@@ -242,7 +243,8 @@ func (c *Core) applyStartingFailure(t *ticket) {
 		}
 	}
 	// A roll-out whose step has failed is rolled back, so the programs that it has not restarted yet keep serving.
-	if t.Kind == plan.Rollout && p.isStep() && slices.ContainsFunc(p.app.procs, p.precedesRunning) {
+	isForRollout := t.Kind == plan.Rollout || t.Kind.IsRequest() && t.cause.Kind == ByRollout
+	if isForRollout && p.isStep() && slices.ContainsFunc(p.app.procs, p.precedesRunning) {
 		stops = false
 	}
 	if stops {

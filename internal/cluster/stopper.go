@@ -22,7 +22,8 @@ type stop struct {
 	isFinal bool
 }
 
-// stopJob stops processes of one application, in descending order of their stop_sequence.
+// stopJob stops processes of one application, in descending order of their stop_sequence. The stop of a dependent
+// begins no later than that of its dependency.
 type stopJob struct {
 	app *application
 	// planned holds the stops that have not begun, keyed by stop_sequence.
@@ -90,6 +91,15 @@ func (j *stopJob) drop(isDropped func(*stop) bool) {
 			delete(j.planned, seq)
 		}
 	}
+}
+
+// takePlanned removes the planned stops of a process, and returns them.
+func (j *stopJob) takePlanned(p *proc) (taken []*stop) {
+	for _, seq := range sortedKeys(j.planned) {
+		taken = append(taken, matching(j.planned[seq], func(s *stop) bool { return s.proc == p })...)
+	}
+	j.drop(func(s *stop) bool { return slices.Contains(taken, s) })
+	return taken
 }
 
 // stopper holds the stop jobs of the local node.
@@ -177,14 +187,18 @@ func (c *Core) stopProcess(p *proc, on []*node, respectsLock bool, cause Cause) 
 
 // advanceStops runs the stop jobs until they have to wait for events. It reports whether a job has finished.
 func (c *Core) advanceStops() (hasFinished bool) {
+	c.beginStopsOfReplicaDependents()
 	for _, j := range slices.Clone(c.stopper.jobs) {
 		j.drop(c.isStopWithdrawn)
 		j.hasBegun = j.hasBegun || !c.awaitsOtherStops(j)
 		for j.hasBegun && len(j.current) == 0 && len(j.planned) > 0 {
 			seq := slices.Max(sortedKeys(j.planned))
-			group := j.planned[seq]
+			for len(j.planned[seq]) > 0 { // Each stop may take those of its dependents from the list.
+				s := j.planned[seq][0]
+				j.planned[seq] = j.planned[seq][1:]
+				c.beginStop(j, s)
+			}
 			delete(j.planned, seq)
-			c.beginStops(j, group)
 		}
 		if len(j.current)+len(j.planned) == 0 {
 			c.stopper.removeJob(j)
@@ -225,25 +239,24 @@ func (j *stopJob) isOrderedAfter(kind CauseKind) bool {
 	return true
 }
 
-// beginStops stops the processes of one sequence number. The job also waits for a process that is already
-// STOPPING, but sends it a stop order only if its node would restart it.
-func (c *Core) beginStops(j *stopJob, group []*stop) {
-	for _, s := range group {
-		info := s.proc.infos[s.node]
-		if info.isDown() {
-			continue
-		}
-		j.current = append(j.current, s)
-		switch {
-		case info.State == process.Stopping && !info.isRestarting():
-		case s.isLocked():
-			c.waitForLock(s)
-		default:
-			c.orderStop(s)
-		}
-		if info.State == process.Stopping {
-			c.updateStop(s)
-		}
+// beginStop stops one process. The job also waits for a process that is already STOPPING, but sends it a stop order
+// only if its node would restart it.
+func (c *Core) beginStop(j *stopJob, s *stop) {
+	info := s.proc.infos[s.node]
+	if info.isDown() {
+		return
+	}
+	c.beginStopsOfDependents(info)
+	j.current = append(j.current, s)
+	switch {
+	case info.State == process.Stopping && !info.isRestarting():
+	case s.isLocked():
+		c.waitForLock(s)
+	default:
+		c.orderStop(s)
+	}
+	if info.State == process.Stopping {
+		c.updateStop(s)
 	}
 }
 
@@ -259,7 +272,7 @@ func (c *Core) orderStop(s *stop) {
 		Until:    c.self.monotonicAt(s.deadline),
 		Cause:    s.cause,
 	}
-	if c.isStoppedByUser(s.proc) && c.hasPeerTicket(s.proc, isAnyTicket) {
+	if c.isStoppedByUser(s.proc) {
 		o.Stop = new(c.findStopRecord(s.proc))
 	}
 	c.sendOrder(s.node, o)

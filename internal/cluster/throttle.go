@@ -79,6 +79,8 @@ func (c *Core) resumeQueuedOrders() {
 		for _, s := range resumed {
 			s.end()
 		}
-		c.beginStops(j, resumed)
+		for _, s := range resumed {
+			c.beginStop(j, s)
+		}
 	}
 }

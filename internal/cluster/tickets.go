@@ -3,6 +3,7 @@ package cluster
 import (
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/process"
@@ -32,6 +33,8 @@ type ticket struct {
 	mayBeSurplus bool
 	// keepsPin is true if the node OnlyOn was already gone when a client asked for a start there; see releasePins.
 	keepsPin bool
+	// issuedAt is when the ticket was issued. It is not handed over in an upgrade, and is zero afterwards.
+	issuedAt time.Time
 	// obsoleteAfter is the highest ProcessInfo.Change that the process can reach without being started again.
 	obsoleteAfter uint64
 
@@ -48,6 +51,10 @@ type ticket struct {
 	isOrderedHere bool
 	// isWithdrawn is true if a user has stopped the process while the order was on its way.
 	isWithdrawn bool
+	// awaitsGrant is true if, in the last round of verdicts, the start lacked only the grant of its StepClaim.
+	awaitsGrant bool
+	// hasSeenFailure is true if the ticket has followed a run of a step, and that run has failed to start.
+	hasSeenFailure bool
 	// failedOn lists the nodes on which this start has already failed.
 	failedOn rejections
 }
@@ -73,7 +80,7 @@ func (t *ticket) isActive() bool {
 func (p *proc) hasActiveTicket() bool   { return p.ticket != nil && p.ticket.isActive() }
 func (p *proc) hasTicketUnderWay() bool { return p.ticket != nil && p.ticket.IsUnderWay }
 
-// isForClient reports whether a client has asked for the start. Such a ticket needs no Master.
+// isForClient reports whether a client has asked for the start. Such a ticket outlasts an election.
 func (t *ticket) isForClient() bool { return t.cause.Kind.isFromClient() || t.Kind == plan.Rerun }
 
 func (w CauseKind) isFromClient() bool { return w == ByRequest || w == ByRollout }
@@ -253,7 +260,7 @@ func (c *Core) issue(t *ticket) {
 		c.assignNumbered(p.app)
 	}
 	isUnrequested := t.Kind.IsAutomatic() || t.Kind == plan.Step
-	repeatsFinishedStep := isUnrequested && p.isStep() && c.isDone(p)
+	repeatsFinishedStep := isUnrequested && p.isStep() && c.isDone(p) && !c.owesRun(p)
 	t.IsRepeat = repeatsFinishedStep || t.isForHost()
 	t.OverridesFreeze = p.frozen != nil && t.cause.Kind == ByRequest && !t.isInherited
 	// A user's request has already replaced the record of an earlier stop. A roll-out and a Step ticket leave that
@@ -261,6 +268,7 @@ func (c *Core) issue(t *ticket) {
 	isIndirectRequest := t.cause.Kind == ByRequest && !t.cause.isUser()
 	leavesRecord := t.Kind == plan.Step || isIndirectRequest
 	t.OverridesStop = leavesRecord && c.isStoppedByUser(p)
+	t.issuedAt = c.now
 	t.noteChangeCount()
 	old := p.ticket
 	switch {

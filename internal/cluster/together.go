@@ -83,7 +83,7 @@ func (c *Core) chooseHome(j *startJob, nick string, strategy rules.StartingStrat
 		known = c.machineFilter(app, allowed)
 	}
 	candidates := matching(c.colocatedNodes(app, allowed), func(n *node) bool { return nick == "" || n.id.Nick == nick })
-	untried := combineFilters(j.untriedFilter, barredFilter(obstacles))
+	untried := combineFilters(j.untriedFilter, barredFilter(obstacles), c.stopOfAllFilter(j.tickets...))
 	n, rejected := preferPrepared(obstacles, untried, func(accepted filter) (*node, rejections) {
 		return c.chooseStartNode(app, candidates, strategy, load, accepted, known)
 	})

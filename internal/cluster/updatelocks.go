@@ -18,3 +18,13 @@ func (c *Config) lockDeadline(began time.Time) time.Time {
 	}
 	return began.Add(c.LockLimit)
 }
+
+func (c *Core) handleLocalLocks(applications []string) {
+	if slices.Equal(applications, c.self.locks) {
+		return
+	}
+	locks := slices.Clone(applications)
+	c.self.locks = slices.Clone(locks)
+	c.share(Delta{Locks: &locks})
+	c.touchNode(c.self)
+}

@@ -38,6 +38,8 @@ type View struct {
 	index      *nodeIndex
 	rollingOut processSet
 	localWork  localWork
+	// dependents lists the processes that have a dependency on any node.
+	dependents []*ProcessView
 	// verdicts is nil unless the view comes from WithVerdicts.
 	verdicts map[process.Namespec]plan.Verdict
 	data     map[string]appData
@@ -72,10 +74,12 @@ type InstanceView struct {
 	Losses []time.Time
 	// KeepUnmovable is true while a user drains the node. See LocalKeepUnmovable.
 	KeepUnmovable bool
-	// Drain describes that drain. It is nil if KeepUnmovable is false or the node runs an earlier release.
+	// Drain describes that drain. It is nil if KeepUnmovable is false.
 	Drain *Drain
 	// Problem says why the node has no vote in elections, for example because it cannot reach some nodes.
 	Problem string
+	// IsOlder is true if the node is refused because its release is too old. DownReason has the message.
+	IsOlder bool
 	// NickOwner is the identifier of another node with the same nick, which keeps this node out of the cluster.
 	// It is normally empty.
 	NickOwner string
@@ -89,8 +93,10 @@ type InstanceView struct {
 	SettingsError string
 	// Ingress is nil if the node has never had a domain.
 	Ingress *IngressReport
-	// KnowsDataMarks is false if the node runs a release without sticky apps, or has not sent a report yet.
-	KnowsDataMarks bool
+	// HasReported is false until the node has sent a report.
+	HasReported bool
+	// run is the epoch of the node's daemon. It is empty if the node is down.
+	run string
 
 	// index passes the index of one View on to the next. See Core.indexNodes.
 	index *nodeIndex
@@ -113,6 +119,9 @@ type ApplicationView struct {
 
 	// description is nil unless the application is managed.
 	description *plan.Application
+	// upHere lists the processes that are up or restarting on the local node. LocalFailovers runs for each tick of a
+	// peer, so it must not visit the others.
+	upHere []*ProcessView
 }
 
 // ProcessView is one process of the cluster.
@@ -141,6 +150,8 @@ type ProcessView struct {
 	Desired bool
 	// StoppedByUser is true if a user has stopped the managed process or its application.
 	StoppedByUser bool
+	// IsLeftByStopOfAll is true if that stop is a "stop all" that ends with the daemon that received it.
+	IsLeftByStopOfAll bool
 	// IsReplica is true for a replica. View.Programs has its desired state, and the rules do not apply to it.
 	IsReplica bool
 	// IsManualTask is true for a manual task that is no replica. See ProgramView.IsManualTask for replicas.
@@ -148,9 +159,12 @@ type ProcessView struct {
 
 	// description is nil unless the process is managed.
 	description *plan.Process
-	isDone      bool // isDone is true for a wait_exit program that has finished for the cluster.
-	runsOnce    bool // runsOnce is true for a manual task that no roll-out may start.
-	isStranded  bool // See IsStranded.
+	isDone      bool  // isDone is true for a wait_exit program that has finished for the cluster.
+	runsOnce    bool  // runsOnce is true for a manual task that no roll-out may start.
+	isStranded  bool  // See IsStranded.
+	lastStop    int64 // See Record.LastStop.
+	// hasRecordedSuccess is the value of Record.HasSucceeded.
+	hasRecordedSuccess bool
 	// isNoJob is true if no node has a schedule for the process. It saves RunsOnSchedule a visit of all nodes.
 	isNoJob bool
 
@@ -222,6 +236,7 @@ func (c *Core) View() *View {
 		}
 		v.Applications[i] = app.view
 	}
+	v.dependents = mapSlice(c.dependents, func(p *proc) *ProcessView { return p.view })
 	return v
 }
 
@@ -232,8 +247,10 @@ func (n *node) buildView() *InstanceView {
 		nickOwner = n.nickOwner.id.Identifier
 	}
 	return &InstanceView{
+		run:            n.currentRun(),
 		Identity:       n.id,
 		State:          n.state,
+		IsOlder:        n.isOlder(),
 		NickOwner:      nickOwner,
 		Modes:          n.modes,
 		Tick:           n.tick,
@@ -252,7 +269,7 @@ func (n *node) buildView() *InstanceView {
 		ConfigMismatch: n.configMismatch,
 		Load:           n.load,
 		Ingress:        n.ingress,
-		KnowsDataMarks: n.knowsDataMarks,
+		HasReported:    n.hasReported,
 		SettingsError:  n.settings.storeError,
 		Failure:        n.state == InstanceRunning && n.crashes > 0,
 	}
@@ -292,6 +309,9 @@ func (c *Core) buildApplicationView(a *application, index *nodeIndex) *Applicati
 			p.view.index = index
 		}
 		v.Processes[i] = p.view
+		if p.view.At(c.self.id.Identifier).isUpOrRestarting() {
+			v.upHere = append(v.upHere, p.view)
+		}
 	}
 	return v
 }
@@ -312,10 +332,13 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 	v.Duplicates = mapSlice(p.duplicates, identifierOf)
 	intent := c.intentOf(p)
 	v.StoppedByUser = intent == IntentStop
+	v.IsLeftByStopOfAll = v.StoppedByUser && c.findStopRecord(p).StopOfAll != ""
 	if p.isManaged() {
 		v.description = c.describeProcess(p)
 	}
+	v.lastStop = c.lastStop(p)
 	v.isDone = c.isDone(p)
+	v.hasRecordedSuccess = p.isManaged() && c.records.byName[p.ns].HasSucceeded
 	v.isNoJob = !p.isJob()
 	v.runsOnce = p.runsOnce()
 	v.isStranded = c.isStranded(p)
@@ -357,8 +380,8 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 	return v
 }
 
-// Status returns the status of the process as its dependents see it. A process that no node can run counts as
-// FATAL.
+// Status returns the present state of the process in the form of a dependency. [View.DependencyStatus] also considers
+// earlier runs.
 func (p *ProcessView) Status() dependency.Status {
 	s := dependency.Status{State: p.Shown, Expected: p.Expected}
 	for _, at := range p.Infos {
@@ -378,7 +401,11 @@ func (v *View) AddMissing(missing *dependency.Missing, need process.Dependency) 
 			isRemote := len(p.Infos) > 0 && !p.IsReplica && p.At(v.Self.Identifier) == nil
 			if isRemote && need.Matches(p.Infos[0].Info.Program, p.Namespec) {
 				known = true
-				missing.Add(p.Namespec.String(), need.Exited, p.Status())
+				status := v.DependencyStatus(p)
+				if need.RestartWith {
+					status.Runs = v.RemoteRuns(p)
+				}
+				missing.Add(p.Namespec.String(), need.Exited, status)
 			}
 		}
 	}

@@ -20,6 +20,15 @@ func (v *View) DataCause(app string) sticky.Cause {
 	return sticky.FindCause(v.DataPlacement(app).Claim, v.DataMarks(app))
 }
 
+// FindOlderData returns the node whose data is older than the copy on copyNode, so that the app waits. Both are
+// "" if the app does not wait for that reason.
+func (v *View) FindOlderData(app string) (node, copyNode string) {
+	if p := v.DataPlacement(app); p.State == sticky.Lost {
+		return sticky.FindOlderData(p.Claim, v.DataMarks(app))
+	}
+	return "", ""
+}
+
 // IsDataWaived reports whether a roll-out lets an app run anywhere, although the marks still name its data node.
 func (v *View) IsDataWaived(app string) bool { return v.data[app].isWaived }
 
@@ -58,7 +67,7 @@ func (v *View) ChooseDataNode(app string, eligible []string) string {
 	}
 	processes := v.countProcesses()
 	return slices.MinFunc(nodes, func(a, b *InstanceView) int {
-		return cmp.Or(trueFirst(a.KnowsDataMarks, b.KnowsDataMarks), cmp.Compare(a.Availability, b.Availability),
+		return cmp.Or(trueFirst(a.HasReported, b.HasReported), cmp.Compare(a.Availability, b.Availability),
 			processes[a.Identifier]-processes[b.Identifier], cmp.Compare(a.Nick, b.Nick))
 	}).Nick
 }

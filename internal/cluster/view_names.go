@@ -7,8 +7,10 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// NamesApp reports whether a word that a user has given in place of a process name stands for a whole app. The bare
-// name of an app does, unless a process or a program has that name too. The word "all" keeps its usual meaning.
+// NamesApp reports whether a word that a user has given in place of a process name stands for all replicas of a group.
+// The bare name of an app does, and so does that of any other group with replicas, unless a process or a program has
+// that name too. The name of an application with rules stands for its start sequence instead. The word "all" keeps its
+// usual meaning.
 func (v *View) NamesApp(word string) bool {
 	if word == "all" || strings.Contains(word, ":") {
 		return false
@@ -17,7 +19,12 @@ func (v *View) NamesApp(word string) bool {
 	if p, _ := v.FindReplicas(name); p != nil || v.Process(name) != nil {
 		return false
 	}
-	return slices.ContainsFunc(v.ProgramsOf(word), func(p *ProgramView) bool { return p.Definition.Version > 0 })
+	programs := v.ProgramsOf(word)
+	if slices.ContainsFunc(programs, func(p *ProgramView) bool { return p.Definition.HasNamesake }) {
+		return false
+	}
+	isDeployed := slices.ContainsFunc(programs, func(p *ProgramView) bool { return p.Definition.Version > 0 })
+	return isDeployed || len(programs) > 0 && len(v.ManagedProcessesOf(word)) == 0
 }
 
 // ManagedProcessesOf returns the processes of an application that the rules place, sorted by name.

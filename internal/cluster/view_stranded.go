@@ -11,17 +11,18 @@ func (c *Core) isStranded(p *proc) bool {
 		return true
 	}
 	last := c.latestInfo(p)
-	return last != nil && last.hasEndedWithNode()
+	return last != nil && last.HasEndedWithNode()
 }
 
 // IsStranded reports whether a managed process is down because its last run has ended with its node, or because the
 // cluster could not start it.
 func (p *ProcessView) IsStranded() bool { return p.isStranded }
 
-// HasOutdatedFailure reports whether a user has stopped a stranded process that is still shown as FATAL. Supvisors' API
+// HasOutdatedFailure reports whether a user has stopped a managed process that is still shown as failed. Supvisors' API
 // keeps that state until the next start, but nothing is wrong with the process.
 func (p *ProcessView) HasOutdatedFailure() bool {
-	return p.StoppedByUser && p.isStranded && p.Shown == process.Fatal
+	hasFailed := p.Shown == process.Fatal || p.Shown == process.Exited && !p.Expected
+	return p.StoppedByUser && hasFailed && len(p.Running) == 0
 }
 
 // DiagnosedState is like Shown, but is STOPPED for a process with an outdated failure.

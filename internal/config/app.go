@@ -37,8 +37,10 @@ type AppSource struct {
 	DefaultPath string `json:"default_path"`
 	// IsDraft is true if the version is only examined, so that no process starts from the result.
 	IsDraft bool `json:"-"`
-	// MayUseCredentials lets a draft have placeholders for the node's credentials, as an installed version always may.
-	MayUseCredentials bool `json:"-"`
+	// MayAskFor names the withheld variables for which a draft may have placeholders. An installed version may have any.
+	MayAskFor Variables `json:"-"`
+	// InheritanceFile is the place of the version's Inheritance. It is empty for a draft that the node has not stored.
+	InheritanceFile string `json:"-"`
 }
 
 // App is the [app:name] section of the version that a node uses.
@@ -53,16 +55,16 @@ type App struct {
 	WebPrograms []WebProgram
 	// HasSiteOptions is true if a program on any node uses static or redirect_from.
 	HasSiteOptions bool
+	// FollowsDataRules is true if the version was deployed under the rules for declared data; see dataMark.
+	FollowsDataRules bool
 	// Shell makes /bin/sh run the commands of the app, and is the default for its programs.
 	Shell bool
 	// Environment and EnvFiles apply to all programs and commands of the app. The paths are absolute.
-	Environment []process.EnvVar
-	EnvFiles    []process.EnvFile
-	Soak        time.Duration
-	Exclude     []string
-	Gitignore   GitignoreMode
-	// Disposable has valid patterns, in the syntax of Exclude, of the written files that may be lost.
-	Disposable   []string
+	Environment  []process.EnvVar
+	EnvFiles     []process.EnvFile
+	Soak         time.Duration
+	Exclude      []string
+	Gitignore    GitignoreMode
 	WrittenFiles WrittenFilesMode
 	// Context names a saved login. The daemon never uses it; see MergedApp.
 	Context string
@@ -73,8 +75,6 @@ type App struct {
 	Snapshots int
 	// IsSpread is true if a program has several replicas, replicas=all, or its own nodes option.
 	IsSpread bool
-	// DoubledPrograms lists the programs that need max_per_node=1 if only one process may use the data.
-	DoubledPrograms []DoubledProgram
 	// StateDirectories lists the folders of the programs that are data, besides AppSharedFolder. None contains another.
 	StateDirectories []StateDirectory
 	// NeedsAccount is true for a draft whose AppAccount does not exist yet. UID and GID are then placeholders.
@@ -83,8 +83,14 @@ type App struct {
 	Users []int
 	// PrivateFiles has the absolute paths of the app's file, and of the files that hold its variables.
 	PrivateFiles []string
-	// Credentials names the node's credentials that the version still gets, because its placeholders need them.
-	Credentials CredentialVariables
+	// Withheld names the variables of the node that the version does not inherit. Granted names those of them that its
+	// placeholders get.
+	Withheld, Granted Variables
+}
+
+// ForProcess returns what the processes and commands of the version need to know about it.
+func (a *App) ForProcess() process.App {
+	return process.App{Name: a.Name, Version: a.Version, Folder: a.Folder, UID: a.UID, Withheld: a.Withheld}
 }
 
 func (a *App) options(*section) []option {
@@ -111,19 +117,19 @@ func (a *App) options(*section) []option {
 			"up to 1000 patterns, in .gitignore syntax, of files that deploy does not upload",
 			&a.Exclude, parsePatterns).withoutDefault().open(),
 		newOption("gitignore", "true",
-			"whether deploy leaves out the files that Git ignores; if not set, deploy uploads and names them",
+			"whether deploy leaves out the files that Git ignores; if not set, deploy uploads them, but refuses those that static would serve",
 			&a.Gitignore, parseGitignoreMode).withoutDefault().open(),
 		newOption("disposable", "var/,*.bak",
 			"up to 1000 patterns, as in exclude, of files that the app writes "+
 				"and that you can afford to lose; ~/ stands for HOME",
 			&a.Disposable, parseValidPatterns).withoutDefault().open(),
-		newOption(WrittenFilesKey, "warn",
-			"refuse or warn: what a command does if it would leave a written file behind; "+
-				"a database always causes a refusal",
-			&a.WrittenFiles, parseWrittenFilesMode).open(),
+		newOption(WrittenFilesKey, "refuse",
+			"refuse or warn: what a command does if it would leave behind a written file that is no database; "+
+				"if not set, a deploy is refused and other commands warn",
+			&a.WrittenFiles, parseWrittenFilesMode).withoutDefault().open(),
 		newOption("sticky", "auto",
-			"whether the app runs only on the node that has its data; with auto, a SQLite database makes it so, "+
-				"and with written_files=refuse any written file in its data or HOME",
+			"whether the app runs only on the node that has its data; with auto, it does if it declares data, "+
+				"or has written_files=refuse and writes a file in its HOME",
 			&a.Sticky, parseStickyMode),
 		newOption("copy_every", "1h", "how often the data of a sticky app is copied to another node; at least 10 s",
 			&a.CopyEvery, parseCopyPeriod).withoutDefault(),
@@ -141,7 +147,7 @@ type GitignoreMode string
 
 // These are the values of the option gitignore.
 const (
-	WarnOfIgnored GitignoreMode = ""
+	GuardIgnored  GitignoreMode = ""
 	SkipIgnored   GitignoreMode = "true"
 	UploadIgnored GitignoreMode = "false"
 )

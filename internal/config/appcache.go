@@ -1,11 +1,11 @@
 package config
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"maps"
 	"os"
 	"reflect"
+	"slices"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -25,8 +25,9 @@ type AppCache struct {
 
 // cachedApp is an app before it is compared with the rest of the configuration.
 type cachedApp struct {
-	file   SavedApp
-	loaded *appLoader
+	file     SavedApp
+	withheld Variables
+	loaded   *appLoader
 }
 
 // appInputs holds what an app depends on besides its own file.
@@ -36,7 +37,6 @@ type appInputs struct {
 	localNames      []string
 	placeholders    ini.Vars
 	environment     []process.EnvVar
-	withheld        CredentialVariables
 	// users and groups are the hashes of the host's account files.
 	users, groups [sha256.Size]byte
 }
@@ -53,7 +53,6 @@ func (l *loader) appInputs(node *Config) appInputs {
 		localNames:   l.localNames,
 		placeholders: l.env,
 		environment:  node.EnvironmentForApps(),
-		withheld:     l.withheld,
 		users:        hashFile("/etc/passwd"),
 		groups:       hashFile("/etc/group"),
 	}
@@ -71,8 +70,9 @@ func (c *AppCache) loadApps(l *loader, node *Config) (apps []*appLoader) {
 		if isKnown {
 			next[file.Name] = app // A draft must not evict the installed version.
 		}
-		if !isKnown || app.file.AppSource != file.AppSource || !bytes.Equal(app.file.Text, file.Text) {
-			app = cachedApp{file: file, loaded: l.loadAppWithCredentials(node, file)}
+		withheld := node.findWithheld(file)
+		if !isKnown || !reflect.DeepEqual(app.file, file) || !slices.Equal(app.withheld, withheld) {
+			app = cachedApp{file: file, withheld: withheld, loaded: l.loadAppWithGrants(node, file, withheld)}
 		}
 		if !file.IsDraft && app.loaded.problems == nil {
 			next[file.Name] = app

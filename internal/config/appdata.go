@@ -79,23 +79,11 @@ type StateDirectory struct {
 	UID int
 }
 
-// A DoubledProgram has one replica, but runs twice during each deploy: a spare process uses the same data.
-type DoubledProgram struct{ Name, Command string }
-
-// DoublesInDeploys reports whether the program is a DoubledProgram. A static program writes nothing.
-func (t *ReplicaTemplate) DoublesInDeploys() bool {
-	return t.AllowsSpare() && t.MaxPerNode != 1 && t.Count == 1 && !t.First.IsStatic()
-}
-
-// addProgramData fills in StateDirectories and DoubledPrograms from the app's groups, and sets IsSpread if a program
-// has several replicas.
+// addProgramData fills in StateDirectories from the app's groups, and sets IsSpread if a program has several replicas.
 func (a *App) addProgramData(groups []Group) {
 	for _, g := range groups {
 		for _, t := range g.Replicated {
 			a.IsSpread = a.IsSpread || t.Count > 1 || t.IsOnAllNodes
-			if t.DoublesInDeploys() {
-				a.DoubledPrograms = append(a.DoubledPrograms, DoubledProgram{Name: t.Program, Command: t.First.Command})
-			}
 		}
 		if g.Kind == EventListener { // Listeners run on all of the app's nodes.
 			continue
@@ -127,5 +115,5 @@ func (a *App) MayBecomeSticky() bool { return a.Sticky == StickyAuto && !a.IsSpr
 // SticksToFiles is like MayBecomeSticky, but reports whether any written file in the app's data or HOME suffices.
 func (a *App) SticksToFiles() bool { return a.MayBecomeSticky() && a.WrittenFiles == RefuseWritten }
 
-// DeclaresData reports whether the app has a shared path or a state directory.
-func (a *App) DeclaresData() bool { return len(a.Shared) > 0 || len(a.StateDirectories) > 0 }
+// HasDataFolders reports whether the app has a shared path or a state directory.
+func (a *App) HasDataFolders() bool { return len(a.Shared) > 0 || len(a.StateDirectories) > 0 }

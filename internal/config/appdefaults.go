@@ -38,8 +38,8 @@ func changedAppDefaults(old, new *process.Spec) (names []string) {
 	return names
 }
 
-// removeAppDefaults undoes applyAppDefaults. Hashes omit these defaults, because earlier releases lack them and must
-// compute the same hashes for the same file.
+// removeAppDefaults undoes applyAppDefaults. Hashes omit these defaults, because users have stored hashes from
+// releases that lack them.
 func removeAppDefaults(spec *process.Spec) {
 	if spec.AppDefaults.HasLongStopWait {
 		spec.StopWaitSecs = supervisorStopWaitSecs

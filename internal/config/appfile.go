@@ -40,6 +40,7 @@ type AppHeader struct {
 	MaxBytes     int64
 	// TemplateSources lists the templates among the app's files, as sorted, clean, relative paths with slashes.
 	TemplateSources []string
+	Site            SiteFiles
 	// ExcludeWarnings describes the doubtful patterns in Exclude.
 	ExcludeWarnings []Problem
 }
@@ -47,9 +48,21 @@ type AppHeader struct {
 // ReadAppHeader checks the structure of an app file and returns its header. path is used only in errors, which are
 // of the type *Error.
 func ReadAppHeader(path string, text []byte) (AppHeader, error) {
+	return readAppHeader(path, text, ini.Parse)
+}
+
+// ReadStoredAppHeader is like ReadAppHeader, for the file of a version that a daemon has accepted.
+func ReadStoredAppHeader(text []byte) (AppHeader, error) {
+	return readAppHeader(AppFile, text, ini.ParseStored)
+}
+
+// A parseFunc is ini.Parse or ini.ParseStored.
+type parseFunc func(name, text string) (*ini.Document, error)
+
+func readAppHeader(path string, text []byte, parse parseFunc) (AppHeader, error) {
 	l := &loader{path: path}
 	l.reset()
-	header := l.parseAppFile(text)
+	header := l.parseAppFile(text, parse)
 	if l.problems != nil {
 		return AppHeader{}, &Error{Problems: l.problems, Document: l.doc}
 	}
@@ -62,7 +75,7 @@ func ReadAppHeader(path string, text []byte) (AppHeader, error) {
 func ReadAppShared(text []byte) []string {
 	l := &loader{path: AppFile}
 	l.reset()
-	header := l.parseAppFile(text)
+	header := l.parseAppFile(text, ini.ParseStored)
 	if l.problems != nil {
 		return nil
 	}
@@ -74,7 +87,7 @@ func ReadAppShared(text []byte) []string {
 }
 
 // parseAppFile sets the loader's document to all sections of an app file, whatever their nodes options say.
-func (l *loader) parseAppFile(text []byte) AppHeader {
+func (l *loader) parseAppFile(text []byte, parse parseFunc) AppHeader {
 	rejectFile := func(format string, args ...any) AppHeader {
 		l.fail(Problem{Pos: ini.Position{File: l.path}, Text: fmt.Sprintf(format, args...)})
 		return AppHeader{}
@@ -82,7 +95,7 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	if len(text) > MaxAppFileBytes {
 		return rejectFile("the file is larger than %d MB: split the app", MaxAppFileBytes>>20)
 	}
-	doc, err := ini.Parse(l.path, string(text))
+	doc, err := parse(l.path, string(text))
 	if err != nil {
 		l.problems = fileProblems(l.path, err)
 		return AppHeader{}
@@ -99,6 +112,7 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	}
 	l.checkAppSections(apps[0])
 	l.checkRepeatedSections(text)
+	l.checkAppMigrations(apps[0])
 
 	s := l.section(apps[0])
 	if err := CheckName(sectionName(s.name)); err != nil {
@@ -120,6 +134,7 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 		HasSoak:         hasSoak,
 		MaxBytes:        app.MaxBytes,
 		TemplateSources: l.listTemplateSources(),
+		Site:            l.listSiteFiles(),
 	}
 }
 
@@ -151,7 +166,7 @@ func (l *loader) checkAppSections(app string) {
 // app has one definition, so that its replicas are alike on all nodes.
 func (l *loader) checkRepeatedSections(text []byte) {
 	limited := map[string]int{}
-	files := ini.Loader{Draft: ini.Draft{l.path: text}, Admits: func(section string, _ ini.Value) bool {
+	files := ini.Loader{Draft: ini.Draft{l.path: text}, IsStored: true, Admits: func(section string, _ ini.Value) bool {
 		limited[section]++
 		return false
 	}}
@@ -197,7 +212,7 @@ func ReadAppManifest(dir string) (AppManifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	header, err := ReadAppHeader(AppFile, text)
+	header, err := ReadStoredAppHeader(text)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,8 @@ type SavedApp struct {
 	Text []byte `json:"text"`
 	// ReadError says why the file could not be read. It is empty if Text is valid.
 	ReadError string `json:"read_error,omitempty"`
+	// Inheritance is the content of InheritanceFile, or nil.
+	Inheritance *Inheritance `json:"inheritance,omitempty"`
 }
 
 func readAppFile(source AppSource) SavedApp {
@@ -27,7 +29,7 @@ func readAppFile(source AppSource) SavedApp {
 	if err != nil {
 		return SavedApp{AppSource: source, ReadError: err.Error()}
 	}
-	return SavedApp{AppSource: source, Text: text}
+	return SavedApp{AppSource: source, Text: text, Inheritance: readInheritance(source.InheritanceFile)}
 }
 
 // appLoader reads one app. Each app has a document of its own, so that its sections and defaults never mix with those
@@ -35,25 +37,33 @@ func readAppFile(source AppSource) SavedApp {
 type appLoader struct {
 	*loader
 	source AppSource
+	// followsDataRules is true if the file has dataMark, or is checked before a deploy.
+	followsDataRules bool
 	// result holds the app with its groups, templates and notifications.
 	result Config
 }
 
-// newAppLoader parses the file of an app. path is the name of the file in messages.
-func (l *loader) newAppLoader(file SavedApp, path string) *appLoader {
+// newAppLoader parses the file of an app. path is the name of the file in messages. The file's placeholders cannot
+// use the withheld variables.
+func (l *loader) newAppLoader(file SavedApp, path string, withheld Variables) *appLoader {
 	a := &appLoader{
 		loader: &loader{path: path, host: l.host, readAt: l.readAt, skipsLogFolders: true},
 		source: file.AppSource,
 	}
 	a.isOffline = l.isOffline
-	a.withheld = l.withheld
-	a.environ = l.withheld.removePlaceholders(l.env)
+	a.followsDataRules = l.isOffline || hasDataMark(file.Text)
+	a.withheld = withheld
+	a.environ = withheld.removePlaceholders(l.env)
 	a.reset()
 	if file.ReadError != "" {
 		a.fail(Problem{Pos: ini.Position{File: path}, Text: file.ReadError + ": deploy the app again"})
 		return a
 	}
-	header := a.parseAppFile(file.Text)
+	parse := ini.ParseStored
+	if a.isOffline {
+		parse = ini.Parse
+	}
+	header := a.parseAppFile(file.Text, parse)
 	if a.isOffline {
 		a.source.Name = header.Name
 	} else if a.problems == nil && header.Name != file.Name {
@@ -65,7 +75,7 @@ func (l *loader) newAppLoader(file SavedApp, path string) *appLoader {
 // addApps adds the node's apps to c. An app with an error becomes a broken group, and affects nothing else.
 func (l *loader) addApps(c *Config) {
 	c.Credentials = l.findCredentialVariables()
-	l.withheld = c.Credentials
+	c.variables = l.findVariableUses(c)
 	cache := cmp.Or(l.flags.AppCache, new(AppCache))
 	for _, a := range cache.loadApps(l, c) {
 		c.Limits = slices.Concat(c.Limits, a.limits)
@@ -82,21 +92,24 @@ func (l *loader) addApps(c *Config) {
 	slices.SortStableFunc(c.Groups, compareGroups)
 }
 
-// loadAppWithCredentials is like loadApp, but grants an installed version the credentials without which it fails. A
-// version may be older than the withholding of a variable, and that must not stop an app that is in service.
-func (l *loader) loadAppWithCredentials(node *Config, file SavedApp) *appLoader {
-	a := l.loadApp(node, file, nil)
-	if a.problems != nil && (!file.IsDraft || file.MayUseCredentials) {
-		if needed := node.Credentials.usedIn(a.doc); needed != nil {
-			return l.loadApp(node, file, needed)
-		}
+// loadAppWithGrants is like loadApp, but grants the withheld variables without which the file fails. A draft gets only
+// those that it may ask for. An installed version gets all, because an app that is in service must not stop.
+func (l *loader) loadAppWithGrants(node *Config, file SavedApp, withheld Variables) *appLoader {
+	a := l.loadApp(node, file, withheld, nil)
+	if a.problems == nil {
+		return a
 	}
-	return a
+	granted := withheld.within(AppManifest{AppFile: file.Text}.Variables())
+	if file.IsDraft {
+		granted = granted.within(file.MayAskFor)
+	}
+	return l.loadApp(node, file, withheld, granted)
 }
 
-// loadApp reads the sections of an app that apply to this node. Its placeholders may use the granted credentials.
-func (l *loader) loadApp(node *Config, file SavedApp, granted CredentialVariables) *appLoader {
-	a := l.newAppLoader(file, file.Name+"/"+AppFile)
+// loadApp reads the sections of an app that apply to this node. Of the withheld variables, its placeholders may use the
+// granted ones.
+func (l *loader) loadApp(node *Config, file SavedApp, withheld, granted Variables) *appLoader {
+	a := l.newAppLoader(file, file.Name+"/"+AppFile, withheld)
 	if a.problems != nil {
 		return a
 	}
@@ -109,7 +122,7 @@ func (l *loader) loadApp(node *Config, file SavedApp, granted CredentialVariable
 		return a.parseNodesOption(section, nodes).Has(l.localNames...)
 	})
 	if a.result.Apps != nil {
-		a.result.Apps[0].Credentials = granted
+		a.result.Apps[0].Granted = granted
 	}
 	return a
 }
@@ -153,14 +166,16 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 		return
 	}
 	app := a.readAppSection(node)
+	app.Withheld = a.withheld
 	app.OtherSections = otherSections
 	app.IsSpread = hasPinnedProgram
 	app.HasSiteOptions = a.hasSiteMark
+	app.FollowsDataRules = a.followsDataRules
 	if a.problems == nil {
 		a.result.Apps = []App{app}
 	}
 	a.scope = &AppScope{
-		App:            process.App{Name: app.Name, Version: app.Version, Folder: app.Folder, UID: app.UID},
+		App:            app.ForProcess(),
 		Logs:           filepath.Join(app.Path, AppLogsFolder),
 		EnvFiles:       app.EnvFiles,
 		Shared:         app.Shared,

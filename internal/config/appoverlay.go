@@ -21,8 +21,7 @@ type AppLayer struct {
 // MergedApp is the app file that a client sends to the daemon.
 type MergedApp struct {
 	AppHeader
-	// Text is the merged file. The option "context" is commented out, because older daemons refuse an unknown
-	// option from an operator.
+	// Text is the merged file. The option "context" is commented out, because it concerns only the client.
 	Text []byte
 	// Context is the option context, or the zero Value.
 	Context ini.Value
@@ -60,7 +59,7 @@ func MergeAppLayers(layers []AppLayer) (MergedApp, error) {
 func completeMergedApp(app MergedApp, path string) (MergedApp, error) {
 	l := &loader{path: path}
 	l.reset()
-	app.AppHeader = l.parseAppFile(app.Text)
+	app.AppHeader = l.parseAppFile(app.Text, ini.Parse)
 	if l.problems != nil {
 		return MergedApp{}, &Error{Problems: app.relocateProblems(l.problems)}
 	}

@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -80,6 +79,9 @@ func (p *programSpec) restartOnDeployOption() option {
 func (s *section) completeForApp(spec *process.Spec) {
 	restartsOnDeploy := true
 	s.readGiven([]option{newOption(restartOnDeployKey, "", "", &restartsOnDeploy, ini.Bool)})
+	if s.scope == nil || spec.Replica == nil {
+		spec.OptOuts = s.readOptOuts(spec)
+	}
 	if s.scope == nil {
 		if !restartsOnDeploy {
 			s.warnAt(s.optionPos(restartOnDeployKey), restartOnDeployKey, "it has an effect only in an app: remove it")
@@ -191,6 +193,5 @@ func (s *section) hashSection() string {
 
 // hashTexts hashes strings, numbers and maps of strings.
 func hashTexts(values ...any) string {
-	text, _ := json.Marshal(values) // Encoding these types cannot fail.
-	return fmt.Sprintf("%x", sha256.Sum256(text))
+	return fmt.Sprintf("%x", sha256.Sum256(marshalForHash(values)))
 }

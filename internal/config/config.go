@@ -54,8 +54,10 @@ type Config struct {
 	// Apps holds the apps whose nodes option admits this node. Their groups, templates and notifications are in the
 	// lists above, unless AppError reports a problem.
 	Apps []App
-	// Credentials names the variables that are withheld from the apps.
-	Credentials CredentialVariables `json:"-"`
+	// Credentials names the variables that are withheld from all versions of all apps.
+	Credentials Variables `json:"-"`
+	// variables says which sections use which variables of the daemon's environment.
+	variables variableUses
 	// Rest holds the [rest] and [rest:x] sections in file order.
 	Rest []Rest
 	// Device is the [device] section, or nil if no REST listener serves the device API.
@@ -67,6 +69,8 @@ type Config struct {
 	// values.
 	Warnings []Problem
 
+	// omitsAutostartInSet holds the programs for which OmitsAutostartInSet is true.
+	omitsAutostartInSet map[string]bool
 	// source keeps the parsed files, so that the configuration can be evaluated again, for example with another
 	// numprocs.
 	source *source
@@ -95,8 +99,11 @@ type Supervisord struct {
 	Pidfile     string
 	Identifier  string
 	ChildLogDir string
-	MinFDs      int
-	MinProcs    int
+	// LastingLogDir replaces ChildLogDir for the logs that must outlast a reboot. It is empty unless ChildLogDir is /tmp
+	// by default, which many systems clear when they boot.
+	LastingLogDir string
+	MinFDs        int
+	MinProcs      int
 	// NoCleanup keeps the automatically named log files of earlier runs.
 	NoCleanup bool
 	StripANSI bool

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,46 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// CredentialVariables names the environment variables that the node's configuration uses as credentials. Apps get
-// them neither in their environment nor as placeholders, except for those in [App.Credentials].
-type CredentialVariables []string
-
-// RemoveFrom returns a copy of environ, whose entries have the form NAME=VALUE, without the variables.
-func (c CredentialVariables) RemoveFrom(environ []string) []string {
-	return slices.DeleteFunc(slices.Clone(environ), func(entry string) bool {
-		name, _, _ := strings.Cut(entry, "=")
-		return slices.Contains(c, name)
-	})
-}
-
-// removePlaceholders returns a copy of vars without the variables.
-func (c CredentialVariables) removePlaceholders(vars ini.Vars) ini.Vars {
-	vars = maps.Clone(vars)
-	for _, name := range c {
-		delete(vars, "ENV_"+name)
-	}
-	return vars
-}
-
-// usedIn returns the variables for which doc has a placeholder. doc may be nil.
-func (c CredentialVariables) usedIn(doc *ini.Document) (used CredentialVariables) {
-	if doc == nil {
-		return nil
-	}
-	var names []string
-	for _, section := range doc.Sections() {
-		for _, key := range doc.Keys(section) {
-			v, _ := doc.Lookup(section, key)
-			names = append(names, variablesIn(v.Text)...)
-		}
-	}
-	for _, name := range c {
-		if slices.Contains(names, name) {
-			used = append(used, name)
-		}
-	}
-	return used
-}
+// This file finds the node's own credentials. No app inherits them, even if [supervisord] environment gives them to all
+// programs, and even if the version has no Inheritance.
 
 // EnvironmentForApps returns the variables of [supervisord] environment that apps inherit.
 func (c *Config) EnvironmentForApps() []process.EnvVar {
@@ -60,19 +21,8 @@ func (c *Config) EnvironmentForApps() []process.EnvVar {
 	})
 }
 
-var (
-	envPlaceholder = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`%\(ENV_([^)]+)\)`) })
-	// urlAuthority matches the part of a URL between its scheme and its path. The submatch is the login.
-	urlAuthority = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://([^/\s]*@)?[^/?\s]*`) })
-)
-
-// variablesIn returns the names of the environment variables that an unexpanded value refers to.
-func variablesIn(text string) (names []string) {
-	for _, match := range envPlaceholder().FindAllStringSubmatch(text, -1) {
-		names = append(names, match[1])
-	}
-	return names
-}
+// urlAuthority matches the part of a URL between its scheme and its path. The submatch is the login.
+var urlAuthority = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://([^/\s]*@)?[^/?\s]*`) })
 
 // credentialsInOption returns the variables that an unexpanded option uses as credentials.
 func credentialsInOption(section, key, text string) (names []string) {
@@ -109,7 +59,7 @@ func isCredentialHeader(name string) bool {
 
 // findCredentialVariables returns the credentials of the node's own sections. [supervisord] environment can copy
 // a credential from or to another variable. Those variables count too.
-func (l *loader) findCredentialVariables() (names CredentialVariables) {
+func (l *loader) findCredentialVariables() (names Variables) {
 	for _, section := range l.doc.Sections() {
 		for _, key := range slices.Concat(l.doc.Keys("DEFAULT"), l.doc.Keys(section)) {
 			if v, _ := l.doc.Lookup(section, key); strings.Contains(v.Text, "%(ENV_") {
@@ -130,7 +80,7 @@ func (l *loader) findCredentialVariables() (names CredentialVariables) {
 			copies = append(copies, name)
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(append(names, copies...))))
+	return union(names, copies)
 }
 
 // findVariableSources maps each variable of [supervisord] environment to the variables that its value refers to.

@@ -39,8 +39,8 @@ func TestCredentialsAreWithheldFromApps(t *testing.T) {
 		}
 		isWithheld := strings.HasPrefix(test.want+" ", "A ")
 		shop, _ := c.App("shop")
-		if err := c.AppError("shop"); err != nil || (strings.Join(shop.Credentials, " ") == "A") != isWithheld {
-			t.Errorf("%q: an installed app with a placeholder for A gets %q, and the error %v", test.own, shop.Credentials, err)
+		if err := c.AppError("shop"); err != nil || (strings.Join(shop.Granted, " ") == "A") != isWithheld {
+			t.Errorf("%q: an installed app with a placeholder for A gets %q, and the error %v", test.own, shop.Granted, err)
 		}
 		drafts, err := Load(filepath.Join(c.Here, conf), Flags{Site: draftSite{appSite{version: 2}}}, nil)
 		if err != nil {

@@ -31,7 +31,9 @@ func SocketForLockedPort(path, serverURL, user string) (socket UnixServer, ok bo
 		return socket, false
 	}
 	ports, sockets := l.readServers()
+	cluster := l.readSupvisors(ports)
 	isLocked := func(port InetServer) bool {
+		l.applyLoginDefault(&port, cluster)
 		return port.TokensOnly && port.Username == "" && strconv.Itoa(port.Port) == target.Port() &&
 			port.listensAt(target.Hostname())
 	}

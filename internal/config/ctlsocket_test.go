@@ -18,6 +18,7 @@ func TestSocketForLockedPort(t *testing.T) {
 		{"user", locked + "[user:ann]\npassword=x", "http://127.0.0.1:9001", "ann", false},
 		{"token", locked, "http://127.0.0.1:9001", TokenUser, false},
 		{"open", "port=127.0.0.1:9001", "http://127.0.0.1:9001", "", false},
+		{"cluster", "port=127.0.0.1:9001\n" + securedCluster, "http://127.0.0.1:9001", "", true},
 		{"other port", locked, "http://127.0.0.1:9002", "", false},
 		{"other address", locked, "http://127.0.0.2:9001", "", false},
 		{"other host", "port=*:9001\ntokens_only=true", "http://203.0.113.7:9001", "", false},

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 )
@@ -67,9 +68,6 @@ func (n *dependencyChecker) newProblem(spec *process.Spec, restartsWith bool, te
 	return Problem{Pos: v.Pos, Section: s.definingSection(key, v.Pos), Key: key, Text: text}
 }
 
-// UndefinedDependencyPhrase follows the name in the warning about a dependency that matches no process of a node.
-const UndefinedDependencyPhrase = "is not defined on this node, so another node must define it"
-
 // reportUnknown reports a dependency that matches no process. In a cluster this is only a warning, because
 // another node may have the process. A configured group that is broken or has no processes is a valid
 // dependency.
@@ -81,7 +79,9 @@ func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Depen
 		if n.isOnOtherNodes(spec, need.Name) {
 			return
 		}
-		n.warn(n.newProblem(spec, need.RestartWith, need.Name+" "+UndefinedDependencyPhrase))
+		p := n.newProblem(spec, need.RestartWith, need.Name+" is not defined on this node, so another node must define it")
+		p.Kind = ini.KindUndefinedDependency
+		n.warn(p)
 		return
 	}
 	name, _, _ := strings.Cut(need.Name, ":")

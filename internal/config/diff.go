@@ -63,9 +63,10 @@ func sameGroup(old, new Group) bool {
 	if !slices.EqualFunc(old.Specs, new.Specs, sameSpec) || !sameSocket(old.Socket, new.Socket) {
 		return false
 	}
-	if !slices.EqualFunc(old.Replicated, new.Replicated, (*ReplicaTemplate).Equal) {
+	if !slices.EqualFunc(old.Replicated, new.Replicated, (*ReplicaTemplate).Equal) || !sameListener(old.Listener, new.Listener) {
 		return false
 	}
+	old.Listener = new.Listener
 	old.Replicated = new.Replicated
 	old.Specs = new.Specs
 	old.Socket = new.Socket
@@ -77,7 +78,7 @@ func sameGroup(old, new Group) bool {
 // and the map is nil, if the group's kind, socket or event listener settings changed. A change to the
 // count or the placement of replicas leaves the remaining replicas unchanged.
 func Unchanged(old, new Group) (same map[string]bool, groupDiffers bool) {
-	if old.Kind != new.Kind || !sameSocket(old.Socket, new.Socket) || !reflect.DeepEqual(old.Listener, new.Listener) {
+	if old.Kind != new.Kind || !sameSocket(old.Socket, new.Socket) || !sameListener(old.Listener, new.Listener) {
 		return nil, true
 	}
 	same = map[string]bool{}
@@ -91,6 +92,15 @@ func Unchanged(old, new Group) (same map[string]bool, groupDiffers bool) {
 		}
 	}
 	return same, false
+}
+
+func sameListener(old, new *Listener) bool {
+	if old == nil || new == nil {
+		return old == new
+	}
+	o := *old
+	o.HasLongBuffer = new.HasLongBuffer
+	return reflect.DeepEqual(o, *new)
 }
 
 func sameSocket(old, new *process.Socket) bool {
@@ -116,6 +126,8 @@ func copyIgnoredFields(old, new *process.Spec) process.Spec {
 	o.Group = new.Group
 	o.Index = new.Index
 	o.User = new.User
+	o.OptOuts = new.OptOuts
+	o.App.Withheld = new.App.Withheld
 	if o.AutoServerURL && new.AutoServerURL {
 		o.ServerURL = new.ServerURL
 	}
@@ -138,6 +150,8 @@ func Canonical(specs []*process.Spec) []*process.Spec {
 		c := *s
 		removeAppDefaults(&c)
 		c.IsTask = false
+		c.OptOuts = process.OptOuts{}
+		c.App.Withheld = nil
 		c.Environment = slices.Clone(s.Environment)
 		sort.Slice(c.Environment, func(i, j int) bool { return c.Environment[i].Name < c.Environment[j].Name })
 		all[i] = &c
@@ -155,7 +169,7 @@ func environmentByName(s *process.Spec) map[string]secret.String {
 }
 
 // ChangedFiles returns the absolute paths of the files whose options differ between two loads of a
-// configuration. One of the two loads may have used a relative path.
+// configuration. One of the two loads may have used a relative path. The files of a set that new leaves out do not count.
 func ChangedFiles(old, new *Config) []string {
 	relative := old
 	if filepath.IsAbs(old.pathAsRead()) {
@@ -169,7 +183,7 @@ func ChangedFiles(old, new *Config) []string {
 		}
 	}
 	slices.Sort(files)
-	return slices.Compact(files)
+	return slices.DeleteFunc(slices.Compact(files), new.isInLeftOutSet)
 }
 
 // pathAsRead returns the path of the main file as the positions in the document spell it. It may be relative although

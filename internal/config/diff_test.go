@@ -27,6 +27,8 @@ func TestDiff(t *testing.T) {
 		{"events", diffBase, diffBase + "[eventlistener:l]\nevents=TICK_5\n", "added [] changed [l] removed []"},
 		{"order of events", diffBase, diffBase + "[eventlistener:l]\nevents=TICK_60,tick_5\n",
 			"added [] changed [] removed []"},
+		{"Supervisor's buffer", diffBase + "[eventlistener:l]\nevents=EVENT\n",
+			diffBase + "[eventlistener:l]\nevents=EVENT\nbuffer_size=10\n", "added [] changed [] removed []"},
 		{"buffer", diffBase, diffBase + "[eventlistener:l]\nbuffer_size=11\n", "added [] changed [l] removed []"},
 		{"result handler", diffBase, diffBase + "[eventlistener:l]\nresult_handler=supervisor_stdout:event_handler\n",
 			"added [] changed [l] removed []"},
@@ -99,7 +101,9 @@ func TestDiffSeesEveryOption(t *testing.T) {
 
 // TestDiffSeesEveryField changes each field of a Spec by reflection, so it also covers future fields.
 func TestDiffSeesEveryField(t *testing.T) {
-	excepted := []string{"Program", "Group", "Index", "User"} // Supervisor does not compare these fields.
+	excepted := []string{"Program", "Group", "Index", "User"}         // Supervisor does not compare these fields.
+	excepted = append(excepted, "OptOuts", "KeepsTree", "StaysFatal") // These apply without a restart.
+	excepted = append(excepted, "Withheld")                           // It must restart nothing.
 	old := only(t,
 		mustLoad(t,
 			"[supervisord]\n[program:a]\ncommand=x\nserverurl=http://x:1\nstdout_logfile=NONE\nstderr_logfile=NONE\n"))

@@ -3,19 +3,15 @@ package config
 import (
 	"bytes"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // domainMark is an empty section that the daemon appends to its copy of an app's file when it accepts a version with
-// domains. Releases without the ingress ignore the domain option, but refuse an app with an unknown section. So:
-//
-//   - A version that such a release has deployed never has the mark. Its domain options were never checked or
-//     authorized, and stay without effect.
-//   - Such a release never runs a version with the mark, even if it joins later or becomes the Master.
-//
-// Unlike a field of the roll-out, the mark cannot be dropped by an older daemon, because a checksum covers the file.
-// Its name is what users read in the error of such a daemon. It is a stored format, and must not change.
+// domains. A version that a release without the ingress has stored never has the mark. Its domain options were never
+// checked or authorized, and stay without effect. The mark is a stored format, and must not change.
 const domainMark = "domain-needs-a-newer-supvisors"
 
 const domainMarkText = "\n[" + domainMark + "]\n"
@@ -23,29 +19,24 @@ const domainMarkText = "\n[" + domainMark + "]\n"
 // MarkDomains returns the text of an app's file as the nodes must store it for its domain options to take effect.
 // It returns a file without domains unchanged.
 func MarkDomains(text []byte) []byte {
-	doc, err := ini.Parse(AppFile, string(text))
+	doc, err := ini.ParseStored(AppFile, string(text))
 	if err != nil || doc.Has(domainMark) || findDomainLines(doc) == nil {
 		return text
 	}
-	return slices.Concat(text, []byte(domainMarkText))
+	return appendMark(text, domainMarkText)
+}
+
+// appendMark appends a section in UTF-8 to a file that has been parsed. It converts a file in UTF-16 first.
+func appendMark(text []byte, mark string) []byte {
+	if utf8.Valid(text) { // A byte-order mark of UTF-8 stays, because it counts for the checksum.
+		return slices.Concat(text, []byte(mark))
+	}
+	decoded, _ := textfile.Decode(AppFile, string(text))
+	return []byte(decoded + mark)
 }
 
 // UnmarkDomains undoes MarkDomains, so that users see the file as they wrote it.
 func UnmarkDomains(text []byte) []byte { return bytes.TrimSuffix(text, []byte(domainMarkText)) }
-
-// FindMarkedDomain returns the position of the first domain option that takes effect in the stored file of an app,
-// and whether there is one.
-func FindMarkedDomain(text []byte) (pos ini.Position, ok bool) {
-	doc, err := ini.Parse(AppFile, string(text))
-	if err != nil || !doc.Has(domainMark) {
-		return pos, false
-	}
-	lines := findDomainLines(doc)
-	if lines == nil {
-		return pos, false
-	}
-	return lines[0].Pos, true
-}
 
 // takeDomainMark removes the mark from the loader's document, and records that it was there.
 func (l *loader) takeDomainMark() {

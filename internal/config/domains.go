@@ -67,8 +67,8 @@ func formatDomains(entries []domain.Entry) string {
 	return strings.Join(urls, ", ")
 }
 
-// readWebOptions fills p.Web. Where a domain has no effect, the options are not parsed, because Supervisor and
-// earlier releases accept any value.
+// readWebOptions fills p.Web. Where a domain has no effect, the options are not parsed, because Supervisor
+// accepts any value, and a stored version may have one.
 func (s section) readWebOptions(p *programSpec) {
 	v, _ := s.lookup(domainKey)
 	s.appendsLocation = false
@@ -121,21 +121,6 @@ func findDomainLines(doc *ini.Document) (lines []domainLine) {
 		}
 	}
 	return lines
-}
-
-// FindWildcard returns the position of the first domain option that takes effect in the stored file of an app, and
-// has a wildcard. It expands no placeholders.
-func FindWildcard(text []byte) (pos ini.Position, ok bool) {
-	doc, err := ini.Parse(AppFile, string(text))
-	if err != nil || !doc.Has(domainMark) {
-		return pos, false
-	}
-	for _, line := range findDomainLines(doc) {
-		if strings.Contains(line.Text, "*.") {
-			return line.Pos, true
-		}
-	}
-	return pos, false
 }
 
 // readWebPrograms reads the entries of all programs, including those of other nodes, and checks them together.

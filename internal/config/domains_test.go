@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/domain"
 )
@@ -193,16 +194,42 @@ func FuzzMarkDomains(f *testing.F) {
 		if bytes.Equal(marked, text) {
 			return
 		}
-		_, isFound := FindMarkedDomain(marked)
+		isFound := hasMarkedDomain(marked)
 		if !isFound || !bytes.Equal(UnmarkDomains(marked), text) || !bytes.Equal(MarkDomains(marked), marked) {
 			t.Errorf("MarkDomains(%q) = %q", text, marked)
 		}
 	})
 }
 
+// hasMarkedDomain reports whether a domain option takes effect in the stored file of an app.
+func hasMarkedDomain(text []byte) bool {
+	doc, err := ini.ParseStored(AppFile, string(text))
+	return err == nil && doc.Has(domainMark) && findDomainLines(doc) != nil
+}
+
 func TestDomainMarkIsStable(t *testing.T) {
 	const stored = webSection + "domain=a.test\n[domain-needs-a-newer-supvisors]\n"
 	if !thirdReplica(t, loadApps(t, 1, "", map[string]string{"shop": stored})).HasDomain() {
 		t.Error("a stored version has lost its domain")
+	}
+}
+
+func TestMarksInUTF16(t *testing.T) {
+	const text = "\ufeff[app:shop]\n" + webSection + "domain=shop.test\nredirect_from=old.test"
+	marked := MarkAppFile([]byte(toUTF16(text)))
+	hasDomain := hasMarkedDomain(marked)
+	_, hasSiteMark := FindSiteOption(marked)
+	if !hasDomain || !hasSiteMark {
+		t.Errorf("the marks have no effect in %q", marked)
+	}
+}
+
+func TestAppFileInUTF16WithoutMark(t *testing.T) {
+	text := []byte(toUTF16("[app:shop]\n" + webSection))
+	if header, err := ReadStoredAppHeader(text); header.Name != "shop" {
+		t.Errorf("a stored file has the header %+v and the error %v", header, err)
+	}
+	if _, err := ReadAppHeader(AppFile, text); err == nil || !strings.Contains(err.Error(), "zero byte") {
+		t.Errorf("a new file has the error %v", err)
 	}
 }

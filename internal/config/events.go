@@ -42,12 +42,30 @@ func (s *section) parseEvents(text string) ([]string, error) {
 // responses. The daemon has it built in.
 const StdoutHandler = "supervisor_stdout:event_handler"
 
+// supervisorBufferSize is Supervisor's default for buffer_size. See Listener.HasLongBuffer.
+const supervisorBufferSize = 10
+
+// includesStateChanges reports whether a listener for an event type receives changes of the state of processes.
+func includesStateChanges(name string) bool {
+	return name == "EVENT" || strings.HasPrefix(name, "PROCESS_STATE")
+}
+
+// UpdatedLongBuffer returns the HasLongBuffer that applies to the active listeners l after the files have been read
+// again. configured is their group as the files have it now. ok is false if those files say nothing about l, because
+// they have other settings, which need an update.
+func (l *Listener) UpdatedLongBuffer(configured Group) (isLong, ok bool) {
+	if l == nil || !sameListener(l, configured.Listener) {
+		return false, false
+	}
+	return configured.Listener.HasLongBuffer, true
+}
+
 // options returns the options that an [eventlistener:x] section has in addition to the program options.
 func (g *Listener) options(s *section) []option {
 	var ignore bool
 	return []option{
-		newOption("buffer_size", "10", "how many events can be queued for the listener",
-			&g.BufferSize, s.parseBufferSize),
+		newOption("buffer_size", "100", "how many events can be queued for the listener",
+			&g.BufferSize, s.parseBufferSize).defaultingTo("10,000 if events includes changes of process state, otherwise 10"),
 		newOption("ignore_result_handler", "false",
 			"use the default handler if result_handler is unknown, instead of failing",
 			&ignore, ini.Bool),

@@ -104,7 +104,8 @@ func checkSetFolder(dir string) error {
 
 func (l *loader) loadAppOffline(text []byte, admits ini.Filter) Variant {
 	l.doc = ini.FromMap(nil, ini.Position{})
-	a := l.newAppLoader(SavedApp{AppSource: AppSource{Version: 1, Dir: l.here, DefaultPath: l.here}, Text: text}, l.path)
+	file := SavedApp{AppSource: AppSource{Version: 1, Dir: l.here, DefaultPath: l.here}, Text: text}
+	a := l.newAppLoader(file, l.path, l.withheld)
 	if a.problems == nil {
 		a.assumeHost()
 		a.read(new(Config), admits)
@@ -126,7 +127,7 @@ func (l *loader) loadAppOffline(text []byte, admits ini.Filter) Variant {
 func (l *loader) loadSetOffline(dir string, admits ini.Filter) Variant {
 	l.doc = ini.FromMap(nil, ini.Position{})
 	absent := map[string]bool{}
-	err := l.addSet(Set{Name: filepath.Base(l.here), Dir: l.here}, func(section string, nodes ini.Value) bool {
+	err := l.addSet(&Set{Name: filepath.Base(l.here), Dir: l.here, IsNew: true}, func(section string, nodes ini.Value) bool {
 		if admits(section, nodes) {
 			return true
 		}

@@ -53,6 +53,10 @@ type Listener struct {
 	Events []string `json:"Events"`
 	// BufferSize is the number of events that are queued while no listener is ready. It is at least 1.
 	BufferSize int `json:"BufferSize"`
+	// HasLongBuffer is true if the section omits buffer_size and subscribes to changes of process state, which come in
+	// bursts. The queue is then far longer than BufferSize, which keeps Supervisor's default, because stored hashes
+	// contain it. The field is neither encoded, hashed nor compared.
+	HasLongBuffer bool `json:"-"`
 	// ResultHandler names Supervisor's default handler or StdoutHandler.
 	ResultHandler string `json:"ResultHandler"`
 }

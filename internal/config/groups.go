@@ -191,8 +191,10 @@ func (l *loader) readListenerGroup(name string, env []process.EnvVar) Group {
 		g.Name = listenerGroupName(g.App, g.Name)
 	}
 	g.Kind = EventListener
-	g.Listener = &Listener{}
+	g.Listener = &Listener{BufferSize: supervisorBufferSize}
 	s.read(g.Listener.options(s))
+	_, hasBufferSize := s.lookup("buffer_size")
+	g.Listener.HasLongBuffer = !hasBufferSize && slices.ContainsFunc(g.Listener.Events, includesStateChanges)
 	if v, ok := s.lookup("events"); !ok || v.Text == "" {
 		s.fail(fmt.Sprintf(`[%s] section requires an "events" line`, name))
 	}

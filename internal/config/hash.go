@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
@@ -163,7 +164,16 @@ func writeJSON(w *bytes.Buffer, h hashValue) {
 		}
 		w.WriteString("]")
 	default:
-		text, _ := json.Marshal(h.scalar()) // Strings, booleans and finite numbers always have a JSON form.
-		w.Write(text)
+		w.Write(marshalForHash(h.scalar()))
 	}
+}
+
+// marshalForHash returns the JSON form of strings, booleans, finite numbers, and lists and maps of those. A byte that
+// is not UTF-8 becomes the escape sequence \ufffd, as in the stored hashes. json.Marshal writes the character itself.
+func marshalForHash(value any) []byte {
+	text, _ := json.Marshal(value) // Encoding these types cannot fail.
+	if bytes.ContainsRune(text, utf8.RuneError) && !utf8.ValidString(fmt.Sprint(value)) {
+		return bytes.ReplaceAll(text, []byte(string(utf8.RuneError)), []byte(`\ufffd`))
+	}
+	return text
 }

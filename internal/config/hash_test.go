@@ -31,6 +31,22 @@ func TestHashGroupIsStable(t *testing.T) {
 	}
 }
 
+// A path or a variable of the daemon may hold any bytes.
+func TestHashOfBytesThatAreNotUTF8(t *testing.T) {
+	for _, c := range []struct {
+		value any
+		want  string
+	}{
+		{value: "/srv/caf\xe9", want: `"/srv/caf\ufffd"`},
+		{value: []any{1, map[string]string{"A": "\xff"}}, want: `[1,{"A":"\ufffd"}]`},
+		{value: "\ufffd", want: "\"\ufffd\""},
+	} {
+		if got := marshalForHash(c.value); string(got) != c.want {
+			t.Errorf("%q is hashed as %+q, want %+q", c.value, got, c.want)
+		}
+	}
+}
+
 // TestHashIgnoresGoDeclarations hashes a later version of a struct, whose fields were renamed, reordered, moved into an
 // embedded struct, and added.
 func TestHashIgnoresGoDeclarations(t *testing.T) {

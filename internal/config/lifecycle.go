@@ -63,9 +63,8 @@ func (p *programSpec) extensionOptions(s *section) []option {
 			"N/SECONDS: after N restarts caused by failures within this time, "+
 				"the next failure makes the program FATAL",
 			&p.RestartLimit, process.ParseRestartLimit).defaultingTo("no limit").open(),
-		newOption("retry_fatal", "0",
-			"seconds after which a FATAL program is started again; 0 for never; in an app, the default grows from 5 to 60",
-			&p.RetryFatal, process.ParseSeconds).open(),
+		newOption("retry_fatal", "60", "seconds after which a FATAL program is started again; 0 for never",
+			&p.RetryFatal, process.ParseSeconds).defaultingTo("5, doubling to 60, for a replica; otherwise never").open(),
 		p.restartOnDeployOption().open(),
 		newOption("end_daemon", "never",
 			"when the program shuts the daemon down: never, "+
@@ -94,9 +93,13 @@ func (p *programSpec) extensionOptions(s *section) []option {
 		newOption("hook_timeout", "30",
 			"the timeout in seconds for each of pre_start, post_start, pre_stop, post_stop and stop_command",
 			&p.HookTimeout, process.ParsePeriod).requiring("pre_start post_start pre_stop post_stop stop_command").open(),
+		newOption(migrationKey, "/srv/shop/migrate",
+			"in a set, a command, such as a database migration, that one node runs before apply adds or changes the program",
+			&p.PrepareOnce, process.ParseCommand).withoutDefault(),
+		newOption("prepare_timeout", "600", "the timeout in seconds for prepare_once",
+			&p.PrepareTimeout, process.ParsePeriod).requiring(migrationKey),
 		newOption("takeover_check", "/bin/true",
-			"with the partition_policy QUORUM, "+
-				"a command that must succeed before a node requests the lease to run the program",
+			"a command that must succeed before a node requests the lease to run an exclusive program",
 			&p.TakeoverCheck, process.ParseCommand).withoutDefault().open(),
 		newOption("takeover_timeout", "30", "the timeout in seconds for takeover_check",
 			&p.TakeoverTimeout, process.ParsePeriod).requiring("takeover_check").open(),
@@ -183,7 +186,7 @@ func (p *programSpec) extensionOptions(s *section) []option {
 			&p.CPUs, process.ParseCPUs).defaultingTo("inherited from the daemon"),
 		newOption("memory_max", "512MB",
 			"the memory limit of the program and its descendants; "+
-				"requires cgroup v2 (Delegate=yes under systemd)",
+				"without cgroup v2 (Delegate=yes under systemd), it acts as memory_restart",
 			&p.Cgroup.MemoryMax, parseMemory).defaultingTo("no limit").openIf(lowered(parseMemory, "")),
 		newOption("memory_high", "400MB",
 			"the memory use above which the kernel throttles the program; requires cgroup v2",
@@ -196,9 +199,8 @@ func (p *programSpec) extensionOptions(s *section) []option {
 		newOption("memory_restart", "1GB",
 			"restart the program when its resident memory, including descendants, exceeds this size",
 			&p.MemoryRestart, parseMemory).withoutDefault().open(),
-		newOption("kill_tree", "false",
-			"kill all remaining descendants when the program exits; an app without this option stops them gracefully",
-			&p.KillTree, ini.Bool).openIf(enabled()),
+		newOption("kill_tree", "true", "kill all remaining descendants when the program exits; false leaves them running",
+			&p.KillTree, ini.Bool).defaultingTo("a graceful stop for replicas, shell=true and limits").openIf(enabled()),
 		manualOption("sockets", "unix:///tmp/web.sock",
 			"listening sockets that the daemon passes to the program and keeps open across restarts: "+
 				"unix:///path or tcp://host:port, separated by commas",

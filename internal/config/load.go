@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // Load reads the configuration file and the files that it includes. The flags override the files. If the
@@ -104,12 +105,16 @@ func (l *loader) load() (*Config, error) {
 	}
 	c.Supervisord = l.readSupervisord()
 	c.Groups, c.Broken = l.readGroups(c.Supervisord.Environment)
+	c.omitsAutostartInSet = l.listOmittedAutostarts(c)
 	c.Inet, c.Unix = l.readServers()
 	l.applyFlags(&c.Supervisord)
 	c.ServerURL = serverURL(c.Inet, c.Unix)
 	resolveServerURL(c.Groups, c.ServerURL)
 	c.Ctl = l.readOptionalCtl()
 	c.Supvisors = l.readSupvisors(c.Inet)
+	for i := range c.Inet {
+		l.applyLoginDefault(&c.Inet[i], c.Supvisors)
+	}
 	l.warnAboutPlainHTTP(c)
 	c.Rest = l.readRestServers(c)
 	l.warnAboutUnusedCACerts(c)
@@ -261,7 +266,8 @@ func ProgramOf(section string) string {
 func (c *Config) WithNumprocs(program string, n int) (*Config, error) {
 	for _, t := range c.ReplicaTemplates() {
 		if t.First.QualifiedProgram() == program {
-			text := fmt.Sprintf("%s has replicas instead of numprocs: use supervisorctl scale %s=%d", program, t.Name(), n)
+			text := fmt.Sprintf("%s has replicas instead of numprocs: use supervisorctl scale %s=%d", program,
+				shellword.Quote(t.Name().String()), n)
 			return nil, &Error{Problems: []Problem{t.Problem(text)}}
 		}
 	}

@@ -64,6 +64,11 @@ func TestDefaultsOfTheDaemon(t *testing.T) {
 		HistoryDays:  30,
 		AuditBytes:   50 << 20,
 		AuditBackups: 10,
+
+		LastingLogDir: "/var/tmp",
+	}
+	if got := mustLoad(t, daemon+"childlogdir=/tmp\n").Supervisord.LastingLogDir; got != "" {
+		t.Errorf("%s replaces a written childlogdir", got)
 	}
 	if got := mustLoad(t, daemon).Supervisord; !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
@@ -222,6 +227,7 @@ func TestListenersAndSockets(t *testing.T) {
 	if e.Priority != -1 || !reflect.DeepEqual(e.Listener, &Listener{
 		[]string{"PROCESS_STATE", "TICK_60"},
 		10,
+		true,
 		"supervisor.dispatchers:default_handler",
 	}) || !e.Specs[0].Listener {
 		t.Errorf("got %+v", e)

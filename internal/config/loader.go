@@ -49,7 +49,7 @@ type loader struct {
 	// env is environ plus the variables from [supervisord] environment, once that section has been read.
 	env ini.Vars
 	// withheld names the variables that the files of apps cannot use.
-	withheld CredentialVariables
+	withheld Variables
 
 	problems []Problem
 	warnings []Problem
@@ -226,8 +226,8 @@ func (s *section) failWith(pos ini.Position, key string, err error) {
 		return
 	}
 	if name := strings.TrimPrefix(p.Subject, "ENV_"); p.lacksEnvironmentVariable() && slices.Contains(s.withheld, name) {
-		text := name + " is a credential of the node, which apps cannot read: " +
-			"give the app its own credential with supervisorctl secret set"
+		text := name + " is withheld from apps, because another section of the node uses it: " +
+			"give the app its own value with supervisorctl secret set, or ask an admin to deploy this file"
 		s.loader.fail(Problem{Kind: ini.KindWithheldVariable, Text: text}.at(pos, in, key))
 		return
 	}

@@ -67,6 +67,7 @@ var programSubjects = []programSubject{
 	{title: "Health checks", guide: "programs/order-and-health.md",
 		patterns: "ready_* alive_* check_headers watchdog_secs"},
 	{title: "Replicas", guide: "programs/replicas.md", patterns: "replicas max_* nodes port"},
+	{title: "Migrations", guide: "programs/sets.md", patterns: "prepare_*"},
 	{title: "Domains", guide: "apps/domains.md", patterns: "domain redirect_from request_timeout"},
 	{title: "Static sites", guide: "apps/domains.md", patterns: "static fallback"},
 	{title: "Exclusive programs", guide: "programs/exclusive.md", patterns: "exclusive takeover_* address"},

@@ -75,15 +75,15 @@ func (l *loader) adaptToNode(files ini.Loader) (err error) {
 		}
 	}
 	if head.Supervisord.Fleet && l.flags.Site != nil {
-		l.sets = l.flags.Site.Sets(head)
+		l.sets = slices.Clone(l.flags.Site.Sets(head))
 		for _, app := range l.flags.Site.Apps(head) {
 			l.apps = append(l.apps, readAppFile(app))
 			l.localNames = names()
 		}
 	}
 	var errs []error
-	for _, set := range l.sets {
-		errs = append(errs, l.addSet(set, files.Admits))
+	for i := range l.sets {
+		errs = append(errs, l.addSet(&l.sets[i], files.Admits))
 	}
 	l.trimGroups(absent)
 	return errors.Join(errs...)

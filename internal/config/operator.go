@@ -51,7 +51,7 @@ func CheckOperatorChange(admin, proposed AppManifest) error {
 func parseVersion(manifest AppManifest) (*loader, error) {
 	l := &loader{path: AppFile}
 	l.reset()
-	l.parseAppFile(manifest[AppFile])
+	l.parseAppFile(manifest[AppFile], ini.ParseStored)
 	if l.problems != nil {
 		return nil, &Error{Problems: l.problems}
 	}

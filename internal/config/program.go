@@ -40,7 +40,9 @@ func (p *programSpec) options(s *section) []option {
 func (p *programSpec) sharedOptions(s *section) []option {
 	return []option{
 		newOption("priority", "999", "lower numbers start first and stop last", &p.Priority, ini.Int).open(),
-		newOption("autostart", "true", "start the program when the daemon starts; false by default with schedule",
+		newOption("autostart", "true",
+			"start the program when the daemon starts; false by default with schedule, "+
+				"and in a set if the rules start the program",
 			&p.Autostart, ini.Bool).open(),
 		newOption("autorestart", "unexpected",
 			"restart the program when it exits: true, false, or unexpected (only if the status is not in "+
@@ -292,6 +294,7 @@ func (s *section) readProcess(p *programReader, env []process.EnvVar) *process.S
 			s.name))
 	}
 	spec := s.readExtensions(p)
+	s.dropMisplacedMigration(spec)
 	var err error
 	spec.Name, err = s.expand(p.nameTemplate, "process_name")
 	if err != nil {

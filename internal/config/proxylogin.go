@@ -16,7 +16,8 @@ const proxyLoginSection = "proxy_login"
 type ProxyLogin struct {
 	// Trusted holds the networks from which the proxy connects. A single address is a network of one host.
 	Trusted []netip.Prefix
-	// Secret is the value that the proxy must send in the header Proxy-Secret. It is empty without secret_file.
+	// Secret is the value that the proxy must send in the header Proxy-Secret. It is empty without secret_file,
+	// and the proxy then cannot log in any user.
 	Secret                   secret.String
 	UserHeader, GroupsHeader string
 	// Admin, Operate and Read list the groups that have each role. "*" stands for every user.
@@ -28,7 +29,7 @@ func (p *ProxyLogin) options(s *section) []option {
 		newOption("trusted", "10.0.0.7", "the addresses and networks of the proxy, separated by commas",
 			&p.Trusted, parseTrustedNetworks).required(),
 		newOption("secret_file", "proxy.secret",
-			"a file with the value that the proxy must send in the Proxy-Secret header",
+			"a file with the value that the proxy must send in the Proxy-Secret header; single sign-on is off without it",
 			&p.Secret, s.readSecret).withoutDefault(),
 		newOption("user_header", "Remote-User", "the header with the name of the user", &p.UserHeader, parseHeaderName),
 		newOption("groups_header", "Remote-Groups", "the header with the groups of the user, separated by commas or vertical bars",
@@ -51,7 +52,7 @@ func (l *loader) readProxyLogin() *ProxyLogin {
 	if _, given := s.lookup("trusted"); !given {
 		s.fail("the option trusted is missing: set it to the address from which the proxy connects")
 	}
-	// An unknown option is an error here, because a misspelled secret_file would turn the secret off.
+	// An unknown option is an error here, because a misspelled user_header would let clients choose their names.
 	for _, key := range l.doc.Keys(s.name) {
 		if !IsOption(s.name, key) && !isFromDefaultSection(l.doc, key, s.optionPos(key)) {
 			s.failWith(s.optionPos(key), key, ini.Errorf(ini.KindUnknownOption, "unknown option"))

@@ -32,6 +32,8 @@ type Release struct {
 	After string
 	// Shared lists the relative paths that outlive versions. The path of a folder ends with a slash.
 	Shared []string
+	// Disposable has valid patterns, in the syntax of .gitignore, of the written files that may be lost.
+	Disposable []string
 	// PrepareTimeout limits each of the three commands, in seconds.
 	PrepareTimeout int
 	Keep           int
@@ -49,6 +51,10 @@ func (r *Release) options(s *section) []option {
 		newOption("user", "www-data",
 			"the user that owns the files and runs the deploy commands",
 			&r.User, r.setUser).defaultingTo("the daemon's user"),
+		newOption("disposable", "var/,*.bak",
+			"up to 1000 patterns, in .gitignore syntax, of written files that are deleted with their version; "+
+				"other written files move to unshared/",
+			&r.Disposable, parseValidPatterns).withoutDefault(),
 	}, r.versionOptions()...)
 }
 
@@ -64,7 +70,7 @@ func (r *Release) versionOptions() []option {
 			&r.PrepareOnce, process.ParseCommand).withoutDefault().open(),
 		newOption("after", "./bin/announce",
 			"a command that one node runs once all nodes use the version; "+
-				"a failure is reported but causes no rollback",
+				"if it fails, the version stays in use and the deploy exits with 1",
 			&r.After, process.ParseCommand).withoutDefault().open(),
 		newOption("prepare_timeout", "600",
 			"the timeout in seconds for each of prepare, prepare_once and after",

@@ -31,7 +31,8 @@ func (p *programSpec) replicaOptions() []option {
 			fallback: "1 in an app, otherwise none",
 			field:    funcField{write: p.setReplicas, read: func() any { return p.replicasText() }},
 		}.open(),
-		newOption("max_per_node", "1", "the maximum number of replicas on one node",
+		newOption("max_per_node", "1", "the maximum number of replicas on one node; "+
+			"above 1, it also lets a single replica of an app with data get a spare",
 			&o.MaxPerNode,
 			parseMaxPerNode).defaultingTo("no limit").open(),
 		newOption("max_unavailable", "2",

@@ -74,6 +74,9 @@ func (t *ReplicaTemplate) Spec(index, port int) (*process.Spec, error) {
 	}
 	spec.ServerURL = t.First.ServerURL
 	spec.Replica.Version = t.Version
+	if t.First.PrepareOnce == "" { // dropMisplacedMigration may have cleared the option in the first replica.
+		spec.PrepareOnce, spec.PrepareTimeout = "", t.First.PrepareTimeout
+	}
 	return spec, nil
 }
 

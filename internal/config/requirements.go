@@ -16,7 +16,3 @@ func (c *Config) RequiresAPIKeys() bool { return c.Device != nil || c.Agent != n
 func (c *Config) RequiresStateDir() bool {
 	return c.Supvisors != nil || c.Device != nil || c.Agent != nil || c.Supervisord.RestoreState || c.HasJobs()
 }
-
-// RequiresStoredDisabilities reports whether disabled programs must stay disabled after a restart, even if
-// disabilities_file is not set.
-func (c *Config) RequiresStoredDisabilities() bool { return c.Agent != nil }

@@ -51,7 +51,7 @@ type Rest struct {
 func (l *loader) readRestServers(c *Config) (all []Rest) {
 	for _, name := range l.doc.Sections() {
 		if name == "rest" || strings.HasPrefix(name, "rest:") {
-			all = append(all, l.readRestServer(name, c.Inet))
+			all = append(all, l.readRestServer(name, c.Inet, c.Supvisors))
 		}
 	}
 	l.warnAboutExtraStateDirs(all, c.Supervisord.StateDir)
@@ -142,7 +142,7 @@ func (r *Rest) options(s *section) []option {
 	})
 }
 
-func (l *loader) readRestServer(name string, inet []InetServer) Rest {
+func (l *loader) readRestServer(name string, inet []InetServer, cluster *Supvisors) Rest {
 	s := l.section(name)
 	r := Rest{Server: InetServer{Section: name, Pos: s.pos()}}
 	s.readLogin(&r.Server.Login)
@@ -154,7 +154,9 @@ func (l *loader) readRestServer(name string, inet []InetServer) Rest {
 			r.Server.TokensOnly = inet[0].TokensOnly
 		}
 	}
-	if r.Socket != "" && r.Server.TokensOnly {
+	if r.Socket == "" {
+		l.applyLoginDefault(&r.Server, cluster)
+	} else if r.Server.TokensOnly {
 		s.failAt(s.optionPos("tokens_only"), "tokens_only", "it applies only to TCP ports: remove it, "+
 			"because file permissions protect a Unix socket")
 	}

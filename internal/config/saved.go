@@ -8,7 +8,7 @@ type Saved struct {
 	Document *ini.Packed `json:"document"`
 	// Partly is true if the load tolerated broken groups, as LoadPartly does.
 	Partly bool `json:"partly,omitempty"`
-	// ReadAt is when the files were read, in microseconds since the Unix epoch. Earlier releases leave it 0.
+	// ReadAt is when the files were read, in microseconds since the Unix epoch.
 	ReadAt int64 `json:"read_at,omitempty"`
 	// Apps holds the files of the apps, and NodeNames the names that their nodes options were matched against.
 	Apps      []SavedApp `json:"apps,omitempty"`
@@ -21,8 +21,8 @@ func (c *Config) Save() Saved {
 	return Saved{Document: c.source.packed, Partly: l.isPartial, ReadAt: l.readAt, Apps: l.apps, NodeNames: l.localNames}
 }
 
-// Restore builds a Config from a snapshot, which an older version of the daemon may have saved. path and flags
-// must be those of the original load.
+// Restore builds a Config from a snapshot, which the previous release may have saved. path and flags must
+// be those of the original load.
 func Restore(s Saved, path string, flags Flags) (*Config, error) {
 	l, err := newLoader(path, flags)
 	if err != nil {

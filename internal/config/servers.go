@@ -46,9 +46,9 @@ func (i *InetServer) options(s *section) []option {
 // securityOptions returns the options for tokens, TLS and host names that all TCP servers share.
 func (i *InetServer) securityOptions(s *section) []option {
 	return []option{
-		newOption("tokens_only", "false",
+		newOption("tokens_only", "true",
 			"require a login from every client, including local ones, even while no user or token exists",
-			&i.TokensOnly, ini.Bool),
+			&i.TokensOnly, ini.Bool).defaultingTo("true with cluster_identity, otherwise false"),
 		newOption("certfile", "tls/node.crt", "the server's certificate, which turns on TLS; requires keyfile. "+
 			"Let a renewal hook run supervisorctl upgrade, which loads the new certificate and restarts no program",
 			&i.CertFile, s.resolvePath).withoutDefault(),
@@ -78,6 +78,15 @@ func (l *loader) readInetServer(name string) InetServer {
 	s.read(server.options(s))
 	s.checkTLS(&server)
 	return server
+}
+
+// applyLoginDefault makes a TCP port of a node with certificates require a login, unless the port's own section
+// sets tokens_only. cluster is nil for a standalone node.
+func (l *loader) applyLoginDefault(port *InetServer, cluster *Supvisors) {
+	_, isWritten := l.doc.Lookup(port.Section, "tokens_only")
+	if cluster != nil && cluster.Identity && !isWritten {
+		port.TokensOnly = true
+	}
 }
 
 func (s *section) checkTLS(server *InetServer) {

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // These are the file name extensions that a configuration set may contain.
@@ -47,6 +49,24 @@ func CheckSet(files map[string][]byte) error {
 	return nil
 }
 
+// CheckNewSet is like CheckSet, but also refuses configuration files and templates that are not text. Stored sets may
+// have such files.
+func CheckNewSet(files map[string][]byte) error {
+	err := CheckSet(files)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err != nil {
+			break
+		}
+		switch filepath.Ext(name) {
+		case ConfEnding, IniEnding:
+			err = ini.CheckText(name, string(files[name]))
+		case TemplateEnding:
+			_, err = textfile.Decode(name, string(files[name]))
+		}
+	}
+	return err
+}
+
 // CheckName validates the name of a configuration set or a release. The name is used as a directory name.
 func CheckName(name string) error {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
@@ -64,10 +84,21 @@ func IsSetFile(name string) bool {
 }
 
 // Set is a configuration set: a named directory of configuration files that "supervisorctl apply" installed.
-type Set struct{ Name, Dir string }
+type Set struct {
+	Name, Dir string
+	// IsNew is true if no daemon has accepted these files yet.
+	IsNew bool
+	// IsDamaged is true if the directory does not hold the files that were applied. The set then has no files.
+	IsDamaged bool
+	// IsLeftOut is true in a Config that lacks the sections of the set, because its directory is damaged or missing.
+	IsLeftOut bool
+}
 
 // Files returns the sorted paths of the set's files that have the given suffix.
 func (s Set) Files(ending string) (paths []string, err error) {
+	if s.IsDamaged {
+		return nil, fmt.Errorf("its copy in %s is damaged", s.Dir)
+	}
 	entries, err := os.ReadDir(s.Dir)
 	for _, e := range entries {
 		if IsSetFile(e.Name()) && strings.HasSuffix(e.Name(), ending) {
@@ -85,17 +116,45 @@ func (s Set) ConfigFiles() ([]string, error) {
 	}), err
 }
 
+// DefinesGroup reports whether the set defines a group for any node. It reads the files of the set.
+func (s Set) DefinesGroup(name string) (bool, error) {
+	paths, err := s.ConfigFiles()
+	if err != nil {
+		return false, err
+	}
+	doc, err := ini.Loader{IsStored: true}.LoadFiles(paths)
+	if err != nil {
+		return false, err
+	}
+	var hasProgram, isMember bool
+	for _, section := range doc.Sections() {
+		hasProgram = hasProgram || ProgramOf(section) == name
+		if SectionKind(section) == "group" {
+			members, _ := doc.Lookup(section, "programs")
+			isMember = isMember || slices.Contains(ini.List(members.Text), name)
+		}
+	}
+	return doc.Has("group:"+name) || hasProgram && !isMember, nil
+}
+
 // setKinds lists the kinds of sections that a configuration set may contain.
 var setKinds = []string{"program", "fcgi-program", "eventlistener", "group", ProgramDefault, "template", "notify"}
 
-// addSet adds the sections of a configuration set to the loader's document.
-func (l *loader) addSet(set Set, admits ini.Filter) error {
+// isInLeftOutSet reports whether a file belongs to a set that the configuration leaves out.
+func (c *Config) isInLeftOutSet(file string) bool {
+	return slices.ContainsFunc(c.Sets, func(s Set) bool { return s.IsLeftOut && s.Dir == filepath.Dir(file) })
+}
+
+// addSet adds the sections of a configuration set to the loader's document, or marks the set as left out.
+func (l *loader) addSet(set *Set, admits ini.Filter) error {
 	paths, err := set.ConfigFiles()
 	if err != nil {
-		l.warn(Problem{Text: fmt.Sprintf("the set %s is left out: %v; apply it again", set.Name, err)})
+		l.warn(Problem{Text: fmt.Sprintf("the set %s is left out: %v; unless another node has it, apply it again",
+			set.Name, err)})
+		set.IsLeftOut = true
 		return nil
 	}
-	doc, err := ini.Loader{Admits: admits}.LoadFiles(paths)
+	doc, err := ini.Loader{Admits: admits, IsStored: !l.isOffline}.LoadFiles(paths)
 	if err != nil {
 		return err
 	}
@@ -115,7 +174,7 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 			reject(l.describeDuplicate(l.doc.Header(section)))
 		default:
 			l.doc.Copy(doc, section)
-			l.completeSection(set, doc, section)
+			l.completeSection(*set, doc, section)
 		}
 	}
 	for _, key := range doc.Keys(ProgramDefault) {
@@ -128,6 +187,9 @@ func (l *loader) addSet(set Set, admits ini.Filter) error {
 				Text:    "unknown option",
 			})
 		}
+	}
+	if v, _ := doc.Lookup(ProgramDefault, migrationKey); v.Text != "" {
+		l.refuseUnlessStored(!set.IsNew, v.Pos, ProgramDefault, defaultMigrationText)
 	}
 	l.doc.Replaced = append(l.doc.Replaced, doc.Replaced...)
 	return nil
@@ -159,7 +221,7 @@ func (l *loader) completeSection(set Set, doc *ini.Document, section string) {
 		for _, key := range doc.Keys(ProgramDefault) {
 			common, _ := doc.Lookup(ProgramDefault, key)
 			switch own, given := doc.Lookup(section, key); {
-			case !IsOption(ProgramDefault, key) || key == ini.NodesKey:
+			case !IsOption(ProgramDefault, key) || key == ini.NodesKey || key == migrationKey:
 			case !given:
 				l.doc.Set(section, key, common)
 			case key == "environment":

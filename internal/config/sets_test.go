@@ -21,7 +21,7 @@ func (folderSite) Apps(*Config) []AppSource { return nil }
 func (folderSite) Sets(head *Config) (sets []Set) {
 	dirs, _ := filepath.Glob(filepath.Join(head.Here, "sets", "*"))
 	for _, dir := range dirs {
-		sets = append(sets, Set{filepath.Base(dir), dir})
+		sets = append(sets, Set{Name: filepath.Base(dir), Dir: dir})
 	}
 	return sets
 }
@@ -140,17 +140,34 @@ func TestTemplatesOfSet(t *testing.T) {
 	}
 }
 
-func TestEncodingsOfSet(t *testing.T) {
-	const text = "[program:p]\nnodes=other\ncommand=x\n[program:p]\ncommand=café\n"
+func toUTF16(text string) string {
 	var wide []byte
-	for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
+	for _, unit := range utf16.Encode([]rune(text)) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
+	return string(wide)
+}
+
+func TestNewSetMustBeText(t *testing.T) {
+	for _, name := range []string{"b.conf", "b.tmpl"} {
+		files := map[string][]byte{"a.conf": nil, name: []byte(toUTF16("[program:p]"))}
+		if err := CheckSet(files); err != nil {
+			t.Errorf("%s in a stored set: %v", name, err)
+		}
+		if err := CheckNewSet(files); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s in a new set: %v", name, err)
+		}
+	}
+}
+
+func TestEncodingsOfSet(t *testing.T) {
+	const text = "[program:p]\nnodes=other\ncommand=x\n[program:p]\ncommand=café\n"
 	for name, file := range map[string]string{
-		"CR LF":           strings.ReplaceAll(text, "\n", "\r\n"),
-		"CR":              strings.ReplaceAll(text, "\n", "\r"),
-		"byte order mark": "\ufeff" + text,
-		"UTF-16":          string(wide),
+		"CR LF":                 strings.ReplaceAll(text, "\n", "\r\n"),
+		"CR":                    strings.ReplaceAll(text, "\n", "\r"),
+		"byte order mark":       "\ufeff" + text,
+		"UTF-16":                toUTF16("\ufeff" + text),
+		"stored without a mark": toUTF16(text),
 	} {
 		same(t, name, commandsAt(t, "n1", map[string]string{conf: takesSets, "sets/main/a.conf": file}),
 			[]string{"p café"})
@@ -217,6 +234,18 @@ func TestCheckSet(t *testing.T) {
 	for _, name := range []string{"", "..", "a/b", "a b", "-a", strings.Repeat("a", 65)} {
 		if CheckName(name) == nil {
 			t.Errorf("a set may have the name %q", name)
+		}
+	}
+}
+
+func TestSetDefinesGroup(t *testing.T) {
+	set := Set{Dir: folder(t, map[string]string{
+		"a.conf": "[group:pipe]\nprograms=worker\n[program:worker]\ncommand=w\n",
+		"b.ini":  "[program:db]\ncommand=d\nnodes=elsewhere\n[eventlistener:ears]\ncommand=e\n[template:site]\n",
+	})}
+	for name, want := range map[string]bool{"pipe": true, "db": true, "ears": true, "worker": false, "site": false} {
+		if got, err := set.DefinesGroup(name); got != want || err != nil {
+			t.Errorf("%s: got %v, %v, want %v", name, got, err, want)
 		}
 	}
 }

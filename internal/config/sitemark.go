@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
@@ -10,26 +9,24 @@ import (
 // siteOptions lists the options that take effect only in an app file with siteMark.
 var siteOptions = []string{staticKey, redirectFromKey, fallbackKey}
 
-// siteMark is the name of a section that the daemon appends to an app file that uses siteOptions, so that older
-// releases cannot run the app and ignore those options. See domainMark. An older release reads the section as an
-// invalid program, and so refuses the version only on the nodes that the app's nodes option selects. The mark is a
-// stored format, and must not change.
+// siteMark is the name of a section that the daemon appends to an app file that uses siteOptions. A version that a
+// release without those options has stored lacks it; see domainMark. The mark is a stored format, and must not change.
 const siteMark = "program:static-and-redirect_from-need-a-newer-supvisors"
 
 const siteMarkText = "\n[" + siteMark + "]\nreplicas=upgrade-this-node\n"
 
 // MarkAppFile returns the text of an app's file as the nodes must store it for all its options to take effect.
 func MarkAppFile(text []byte) []byte {
-	text = MarkDomains(text)
+	text = MarkDomains(markData(text))
 	if use, isMarked := FindSiteOption(text); use.Option == "" || isMarked {
 		return text
 	}
-	return slices.Concat(text, []byte(siteMarkText))
+	return appendMark(text, siteMarkText)
 }
 
 // UnmarkAppFile undoes MarkAppFile, so that users see the file as they wrote it.
 func UnmarkAppFile(text []byte) []byte {
-	return UnmarkDomains(bytes.TrimSuffix(text, []byte(siteMarkText)))
+	return WithoutDataMark(UnmarkDomains(bytes.TrimSuffix(text, []byte(siteMarkText))))
 }
 
 // An OptionUse is an option with its place in a file.
@@ -41,7 +38,7 @@ type OptionUse struct {
 // FindSiteOption returns the first use of static, redirect_from or fallback in an app's file, or the zero value.
 // isMarked reports whether these options take effect.
 func FindSiteOption(text []byte) (use OptionUse, isMarked bool) {
-	doc, err := ini.Parse(AppFile, string(text))
+	doc, err := ini.ParseStored(AppFile, string(text))
 	if err != nil {
 		return use, false
 	}
@@ -83,7 +80,7 @@ func (s *section) findSiteOptionObstacle() string {
 		return "it has an effect only in a [program:x] of an app: move it there, or remove it"
 	case !s.scope.HasSiteOptions:
 		return "it has no effect, because this version was deployed through a release of supvisors that does not " +
-			"know this option: upgrade that node, and deploy the app again"
+			"know this option: deploy the app again"
 	}
 	return ""
 }

@@ -46,8 +46,8 @@ func parseFallback(text string) (string, error) {
 	return name, nil
 }
 
-// readStaticOptions fills p.Static. Where the options have no effect, they are not parsed, because Supervisor and
-// earlier releases accept any value.
+// readStaticOptions fills p.Static. Where the options have no effect, they are not parsed, because Supervisor
+// accepts any value, and a stored version may have one.
 func (s section) readStaticOptions(p *programSpec) {
 	s.appendsLocation = false
 	s.ignoresEmpty = true

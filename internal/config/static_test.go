@@ -88,7 +88,7 @@ func TestSiteOptionErrors(t *testing.T) {
 		}
 	}
 	unmarked := loadApps(t, 1, "", map[string]string{"shop": staticSection})
-	if got := fmt.Sprint(unmarked.AppError("shop")); !strings.Contains(got, "upgrade that node") {
+	if got := fmt.Sprint(unmarked.AppError("shop")); !strings.Contains(got, "deploy the app again") {
 		t.Errorf("without the mark: %s", got)
 	}
 }
@@ -143,7 +143,8 @@ func TestRenamedAppDropsRedirects(t *testing.T) {
 
 func TestSiteMarkIsStable(t *testing.T) {
 	const written = staticSection + "domain=a.test\n"
-	const stored = written + "\n[domain-needs-a-newer-supvisors]\n" +
+	const stored = written + "\n# Supvisors applies its rules for declared data to this version.\n" +
+		"\n[domain-needs-a-newer-supvisors]\n" +
 		"\n[program:static-and-redirect_from-need-a-newer-supvisors]\nreplicas=upgrade-this-node\n"
 	marked := MarkAppFile([]byte(written))
 	if string(marked) != stored || !bytes.Equal(MarkAppFile(marked), marked) || string(UnmarkAppFile(marked)) != written {

@@ -8,9 +8,9 @@ import (
 func TestStdin(t *testing.T) {
 	const listener = "[eventlistener:l]\ncommand=x\nevents=TICK_5\n"
 	for section, wantNull := range map[string]bool{
-		program:                                   false,
-		program + "stdin=NULL\n":                  true,
-		program + "schedule=@daily\n":             true,
+		program:                       false,
+		program + "stdin=NULL\n":      true,
+		program + "schedule=@daily\n": true,
 		program + "schedule=@daily\nstdin=pipe\n": false,
 		listener + "schedule=@daily\n":            false,
 	} {

@@ -167,6 +167,10 @@ func (l *loader) applyFlags(d *Supervisord) {
 			_ = o.set(value) // ParseFlags has already validated the value.
 		}
 	}
+	_, isWritten := s.lookup("childlogdir")
+	if !isWritten && l.flags.Values["childlogdir"] == "" && d.ChildLogDir == "/tmp" {
+		d.LastingLogDir = "/var/tmp"
+	}
 	// A daemon in the background has no standard output to print to.
 	d.PrintOutput = d.PrintOutput && d.NoDaemon
 	d.Logfile = cmp.Or(d.Logfile, "supervisord.log")

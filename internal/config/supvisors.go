@@ -91,16 +91,11 @@ type Supvisors struct {
 	Log SupvisorsLog
 }
 
-// defaultLease outlasts a congested link or a pause of a few seconds, and still leaves time to stop the process.
-const defaultLease = 15 * time.Second
-
-// RaiseLeaseAdvice is the advice for a lease that is too short. It names a value, because setting the option also
-// reserves more time for the stop (see StopTimeWithoutLease). A value below 24 therefore tolerates shorter outages than
-// the default does.
-const RaiseLeaseAdvice = "raise ownership_lease to 30 or more"
+// DefaultLease outlasts a congested link or a pause of a few seconds, and still leaves time to stop the process.
+const DefaultLease = 15 * time.Second
 
 // LeaseDuration returns ownership_lease or its default.
-func (v *Supvisors) LeaseDuration() time.Duration { return cmp.Or(v.OwnershipLease, defaultLease) }
+func (v *Supvisors) LeaseDuration() time.Duration { return cmp.Or(v.OwnershipLease, DefaultLease) }
 
 // SupvisorsLog configures the log for cluster messages.
 type SupvisorsLog struct {
@@ -159,13 +154,17 @@ func ParseEventLink(s string) (EventLink, error) {
 }
 
 // StopTimeWithoutLease returns how long a process may take to stop when its lease cannot be renewed, including
-// its pre_stop command. A longer stop has to begin earlier. So unless the user has chosen the lease or the time to
-// stop, the process gets only a short time, which leaves the rest of the lease for renewals on a slow link.
-func (v *Supvisors) StopTimeWithoutLease(spec *process.Spec, lease time.Duration) time.Duration {
+// its pre_stop command. That is 2/5 of the lease.
+//
+// A longer stop has to begin earlier. So unless the user has chosen the time to stop, the process gets only a short time
+// under the default lease, which leaves the rest for renewals on a slow link. That time grows more slowly than the
+// lease, until it reaches 2/5 at twice the default. A longer lease therefore always tolerates a longer outage.
+func StopTimeWithoutLease(spec *process.Spec, lease time.Duration) time.Duration {
 	const defaultStopWaitSecs, shortStop = 10, 2 * time.Second
 	hasDefaultWait := spec.StopWaitSecs == defaultStopWaitSecs || spec.AppDefaults.HasLongStopWait
-	if v.OwnershipLease == 0 && hasDefaultWait && spec.Hooks[process.PreStop] == "" {
-		return shortStop
+	limit := lease * 2 / 5
+	if lease >= DefaultLease && hasDefaultWait && spec.Hooks[process.PreStop] == "" {
+		return min(limit, shortStop+(lease-DefaultLease)*2/3)
 	}
-	return lease * 2 / 5
+	return limit
 }

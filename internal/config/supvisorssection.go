@@ -81,7 +81,7 @@ func (v *Supvisors) options(s *section) []option {
 		newOption("disabilities_file", "/tmp/disabled.json",
 			"the file that stores which programs are disabled",
 			&v.DisabilitiesFile, parseOptionalPath).
-			defaultingTo("not stored, or in the state folder if the agent API is on"),
+			defaultingTo("a file in the state folder"),
 		newOption("tail_limit", "1KB", "how much of a log a web page shows", &v.TailLimit, ini.ByteSize),
 		newOption("tailf_limit", "1KB", "how much existing output a web page shows when it starts to follow a log",
 			&v.TailfLimit, ini.ByteSize),
@@ -161,7 +161,7 @@ func (v *Supvisors) extensionOptions(s *section) []option {
 			"the duration in seconds of the lease that lets a node run an exclusive process, "+
 				"or one with the partition_policy QUORUM",
 			&v.OwnershipLease, secondsParser(rangeParserWithUnit("ownership_lease", 2, 60, " (seconds)"))).
-			defaultingTo("15, or less while a member runs an older release"),
+			defaultingTo("15"),
 		newOption("node_timeout", "1",
 			"seconds of silence after which a node counts as lost",
 			&v.NodeTimeout, parseNodeTimeout).defaultingTo("about 10, or longer with inactivity_ticks"),

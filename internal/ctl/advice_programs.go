@@ -7,8 +7,8 @@ import (
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -105,7 +105,7 @@ func (c *control) adviseWhy(ctx context.Context, in *invocation) {
 		if kind == argGroup {
 			name += ":*"
 		}
-		command := view.InContext("supervisorctl why "+console.QuoteWord(name), c.suggestedContext())
+		command := view.InContext("supervisorctl why "+shellword.Quote(name), c.suggestedContext())
 		c.advisef("To see the cause, run: %s", command)
 	}
 }
@@ -137,7 +137,8 @@ func (c *control) adviseOtherNodes(ctx context.Context, in *invocation, name str
 		}
 	}
 	if len(nodes) > 0 {
-		c.advisef("%s: it is configured on %s; use --nodes %s", name, strings.Join(nodes, ", "), nodes[0])
+		c.advisef("%s: it is configured on %s; use --nodes %s", name, strings.Join(nodes, ", "),
+			shellword.Quote(nodes[0]))
 	}
 	return len(nodes) > 0
 }

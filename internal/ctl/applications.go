@@ -14,7 +14,7 @@ import (
 
 // takesApplications reports whether a command accepts the bare name of a managed application.
 func (cmd *command) takesApplications() bool {
-	return cmd.findsReplicas && cmd.family != familySupvisors || cmd.name == "apps"
+	return cmd.findsReplicas && cmd.family != familySupvisors || cmd.name == "apps" || cmd.name == "wait"
 }
 
 // fetchLocations returns the managed processes, if the server is one of our daemons. After an error it returns none, so

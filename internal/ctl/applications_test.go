@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestBareNameReachesDaemonInOneRequest(t *testing.T) {
@@ -29,13 +28,11 @@ func TestBareNameReachesDaemonInOneRequest(t *testing.T) {
 	}
 }
 
-// TestCrashesWithoutSomeNodes uses a server of release 0.5, whose ops.on takes no timeout.
 func TestCrashesWithoutSomeNodes(t *testing.T) {
 	type object = map[string]any
 	server := newFake(t, object{
 		"supervisor.getVersion": apiVersion,
-		"ops.on":                object{"fault": []any{rpc.IncorrectParameters, "INCORRECT_PARAMETERS"}},
-		`ops.on ["all", "supervisor.getState"]`: []any{
+		"ops.on": []any{
 			nodeReply("n1", true),
 			nodeReply("n2", true),
 			object{"node": "n3", "error": "it is lost"},

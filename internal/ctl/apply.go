@@ -22,6 +22,7 @@ const exitChanges = 3
 
 var applyFlags = append([]flag{
 	{long: "set", kind: rpc.String, placeholder: "NAME", description: "the name of the configuration set"},
+	{long: "force", kind: rpc.Boolean, description: "run prepare_once although another one may still be running"},
 	planFlag,
 	outputFlag,
 	yesFlag,
@@ -37,7 +38,7 @@ func validateApply(in *invocation) *usageError {
 	case len(in.names) > 0:
 		return in.usageErrorf("requires exactly one of a folder, --back and --follow")
 	}
-	return in.rejectWithFollow("back", "plan", "wait")
+	return in.rejectWithFollow("back", "force", "plan", "wait")
 }
 
 func applySet(ctx context.Context, c *control, in *invocation) error {
@@ -202,7 +203,7 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 		return c.showRollout(ctx, r, showOptions{
 			subject: subject,
 			began:   time.Now(),
-			shown:   replicaCountLines(plan),
+			shown:   append(replicaCountLines(plan), plan.Migrations...),
 			onInUse: func() {
 				c.reportRemovals(in, plan)
 				c.reportRulesProblems(ctx)
@@ -233,8 +234,9 @@ func (c *control) showSetPlan(plan ops.SetPlan, raw any) (changes bool, err erro
 
 // printSetPlan prints the plan for a configuration set, and reports whether anything would change.
 func (c *control) printSetPlan(plan ops.SetPlan) (changes bool) {
-	c.printPlanProblems("warning", plan.Warnings)
+	c.printPlanWarnings(plan.Warnings, plan.HasUndefinedDependency)
 	c.printPlanProblems("error", plan.Errors)
+	c.adviseUndrain(plan.DrainedNodes)
 	if ends := plan.Ends; ends != "" {
 		c.printf("%s, and would be rolled back", console.Sanitize(ends))
 		return true
@@ -251,6 +253,15 @@ func (c *control) printSetPlan(plan ops.SetPlan) (changes bool) {
 		c.printf("rules: %s", console.Sanitize(line))
 		changes = true
 	}
+	for _, line := range plan.Migrations {
+		c.printf("%s", console.Sanitize(line))
+	}
+	for _, name := range plan.StayStopped {
+		c.printf("%s was stopped, and stays stopped", console.Sanitize(name))
+	}
+	for _, line := range plan.Overrides { // The roll-out does not undo them, so they are no changes.
+		c.printf("override: %s", console.Sanitize(line))
+	}
 	return changes
 }
 
@@ -266,7 +277,6 @@ func (c *control) printPlanProblems(severity string, lines []string) {
 	for _, line := range lines {
 		fmt.Fprintf(c.errOut, "%s: %s\n", severity, console.Sanitize(line))
 	}
-	c.adviseOnPlanProblems(lines)
 }
 
 // printNodePlans prints the steps of a plan, and groups the nodes that have the same steps. It reports whether there

@@ -9,7 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // This file has the remarks of apply. They go to standard error, because scripts read its standard output.
@@ -51,7 +51,8 @@ func (c *control) noteSubfolders(folder, setName string, leftOut []string) {
 		files, _ := config.Set{Dir: subfolder}.Files("") // Most entries are no folders.
 		if len(files) > 0 && !strings.HasPrefix(name, ".") {
 			c.notef("a set has no subfolders: if %s belongs to it, move that file into %s", files[0], folder)
-			c.advisef("If that subfolder is the whole set, name it instead: %s %s", command, console.QuoteWord(subfolder+"/"))
+			c.advisef("If that subfolder is the whole set, name it instead: %s %s", command,
+				shellword.Quote(subfolder+"/"))
 		}
 	}
 }

@@ -17,19 +17,16 @@ func callForApplications(ctx context.Context, c *control, in *invocation) error 
 	if err != nil {
 		return c.reportFault("", err)
 	}
-	var stopped []string
 	for _, name := range c.selectManaged(infos, names, strings.TrimSuffix(in.name, "_application")) {
 		if in.strategies != nil {
 			err = c.startApplication(ctx, in, name)
 		} else {
 			err = c.callAndPrint(ctx, name, name+" "+in.resultPrefix, in.method, name)
-			stopped = append(stopped, name+":*")
 		}
 		if err != nil {
 			return err
 		}
 	}
-	c.warnOfUnreachedNodes(ctx, stopped)
 	return nil
 }
 

@@ -2,68 +2,63 @@ package ctl
 
 import (
 	"context"
+	"time"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Supvisors' methods succeed if any process of the application runs afterwards. The commands start_application and
-// restart_application instead succeed if the start sequence has ended without the failure of a required program, and
-// the application runs or has finished its work.
-
-// startApplication starts or restarts one application.
+// startApplication starts or restarts one application, and prints the outcome.
 func (c *control) startApplication(ctx context.Context, in *invocation, name string) error {
-	var reply any
-	refusal := c.call(ctx, in.method, &reply, in.strategy, name)
-	printReply := func() error {
-		if refusal != nil {
-			return c.reportStartFault(ctx, name, refusal)
-		}
-		return c.printCallResult(name+" "+in.resultPrefix, reply)
-	}
-	if !maySucceedDespite(in, refusal) {
-		return printReply()
-	}
-	var result ops.SequenceResult
-	if err := c.call(ctx, ops.SequenceResultMethod, &result, name); err != nil {
-		// The reply is the whole result if the application has no start sequence, or if the server lacks the method.
-		isComplete := refusal != nil || isFault(err, rpc.NotApplicable) || isFault(err, rpc.UnknownMethod)
-		if printErr := printReply(); printErr != nil || isComplete {
-			return printErr
-		}
-		return c.reportFault(name, err)
-	}
-	var err error
-	hasSucceeded := isStarted(result, refusal)
+	start, err := c.requestApplicationStart(ctx, in, name)
 	switch {
-	case !hasSucceeded:
-		err = printReply()
-	case isFault(refusal, rpc.AlreadyStarted): // Supervisor's start also prints such an error with the status 0.
-		c.printDiagnostic("%s: ERROR (%s)", name, rpc.AsFault(refusal).Text)
-	default:
-		err = c.printCallResult(name+" "+in.resultPrefix, true)
+	case err != nil:
+		return c.reportStartFault(ctx, name, err)
+	case start.OK && start.Code != 0: // Supervisor's start also prints ALREADY_STARTED with the status 0.
+		c.printDiagnostic("%s: ERROR (%s)", name, start.Error)
+	case start.Code != 0:
+		err = c.reportStartFault(ctx, name, &rpc.Fault{Code: start.Code, Text: start.Error})
+	case len(start.Failures)+len(start.Problems) == 0:
+		err = c.printCallResult(name+" "+in.resultPrefix, start.OK)
 	}
-	if !hasSucceeded {
-		c.explainSequence(name, result, refusal)
+	c.reportRequiredFailures(start.Failures)
+	if len(start.Failures) > 0 && start.Code == rpc.AlreadyStarted {
+		c.notef("%s was partly running, so nothing was started. To start the rest, run: supervisorctl start %[1]s", name)
+	}
+	for _, problem := range start.Problems {
+		c.printFailure(problem)
 	}
 	return err
 }
 
-// explainSequence says on standard error why the start of an application has failed, and sets the exit status.
-func (c *control) explainSequence(name string, result ops.SequenceResult, refusal error) {
-	switch {
-	case len(result.Failures) == 0 && refusal == nil:
-		c.failOnStderr(exitGeneric, "%s: ERROR (no program of its start sequence is running)", name)
-		return
-	case len(result.Failures) == 0, isFault(refusal, rpc.BadSupvisorsState):
-		return // The fault is the whole reason.
-	case result.Size == 1 && isFault(refusal, rpc.NotRunning):
-		return // The fault leaves no doubt about the program, so the output stays that of Supvisors.
+// requestApplicationStart lets the daemon start an application. If the server cannot do that, or an upgrade interrupts
+// it, the client makes the same calls itself.
+func (c *control) requestApplicationStart(
+	ctx context.Context, in *invocation, name string,
+) (start ops.ApplicationStart, err error) {
+	request := ops.ApplicationRequest{
+		Name:      name,
+		Strategy:  startingStrategies[in.strategy],
+		IsRestart: in.name == "restart_application",
 	}
-	c.reportRequiredFailures(result.Failures)
-	if isFault(refusal, rpc.AlreadyStarted) {
-		c.notef("%s was partly running, so nothing was started. To start the rest, run: supervisorctl start %[1]s", name)
+	server := c.forNode(c.node)
+	if c.node == "" {
+		if err := c.prepareCall(in.method); err != nil {
+			return start, err
+		}
+		calledAt := time.Now()
+		err = c.callOnce(ctx, ops.StartApplicationMethod, &start, request)
+		if isUpgrading(err) {
+			server.interruptedAt = calledAt
+		} else if !isFault(err, rpc.UnknownMethod) {
+			return start, err
+		}
 	}
+	call := func(ctx context.Context, _, method string, out any, args ...any) error {
+		return server.call(ctx, method, out, args...)
+	}
+	return operation.StartApplication(ctx, call, request, in.strategy)
 }
 
 // reportRequiredFailures prints an error on standard error for each required program that is down. Any such program
@@ -75,25 +70,4 @@ func (c *control) reportRequiredFailures(failures []ops.SequenceFailure) {
 	if len(failures) > 0 {
 		c.advice.recordFailedStart(failures[0].Name)
 	}
-}
-
-// maySucceedDespite reports whether the result of the sequence decides the exit status. refusal is the error of the
-// command's method, or nil. BAD_SUPVISORS_STATE need not be a failure of start_application: the cluster refuses starts
-// in the state DISTRIBUTION, in which the Master may already be starting the application.
-func maySucceedDespite(in *invocation, refusal error) bool {
-	mayBeStarting := in.name == "start_application" && isFault(refusal, rpc.BadSupvisorsState)
-	return refusal == nil || mayBeStarting || isFault(refusal, rpc.AlreadyStarted) || isFault(refusal, rpc.NotRunning)
-}
-
-// isStarted reports whether an application is in the state that the command has asked for.
-func isStarted(result ops.SequenceResult, refusal error) bool {
-	switch {
-	case len(result.Failures) > 0:
-		return false
-	case isFault(refusal, rpc.NotRunning):
-		return result.IsFinished
-	case isFault(refusal, rpc.BadSupvisorsState): // Finished steps would be those of an earlier start.
-		return result.IsUp
-	}
-	return result.IsUp || result.IsFinished
 }

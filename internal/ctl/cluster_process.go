@@ -12,6 +12,7 @@ import (
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/fallback"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -64,7 +65,6 @@ func stopProcess(ctx context.Context, c *control, in *invocation) error {
 		}
 		c.printf("%s stopped", name)
 	}
-	c.warnOfUnreachedNodes(ctx, names)
 	return nil
 }
 
@@ -118,7 +118,8 @@ const (
 func startOnAllNodes(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
 	if c.replicas.Has(name) && !operation.IsSelection(name) {
-		c.fail(exitGeneric, "%s: ERROR (the cluster chooses the nodes of replicas; use start %s)", name, name)
+		c.fail(exitGeneric, "%s: ERROR (the cluster chooses the nodes of replicas; use start %s)", name,
+			shellword.Quote(name))
 		return nil
 	}
 	args := []any{name}

@@ -108,6 +108,9 @@ func (s *processStarter) startBatch(ctx context.Context, names []string) error {
 // is called after Supvisors has rejected the whole group because one process is running. If no process is
 // missing, startMissing prints that rejection.
 func (s *processStarter) startMissing(ctx context.Context, group string, rejection error) error {
+	if err := operation.AwaitSilentNodes(ctx, s.callNode, group); err != nil {
+		return s.reportFault(group, err)
+	}
 	infos, err := s.callRecords(ctx, "supvisors.get_process_info", group)
 	if err != nil {
 		return s.reportFault(group, err)
@@ -135,7 +138,7 @@ func (s *processStarter) startMissing(ctx context.Context, group string, rejecti
 	if slices.ContainsFunc(missing, s.isSequenced) {
 		return s.completeSequence(ctx, group, missing, rejection)
 	}
-	// A daemon of an earlier release cannot complete a sequence, so it gets the processes in order.
+	// The cluster cannot order these processes at present, so it gets them one after the other.
 	slices.SortStableFunc(missing, func(a, b string) int {
 		return cmp.Compare(s.managed[a].StartSequence, s.managed[b].StartSequence)
 	})

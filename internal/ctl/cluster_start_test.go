@@ -57,8 +57,8 @@ func TestStartProcessStartsOneSequenceTogether(t *testing.T) {
 	if want := (result{out: "shop:db started: True\nshop:web_0 started: True\nshop:web_1 started: True\n"}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	// The two starts of web and the query for unsaved requests follow.
-	if calls := daemon.takeCalls(); slices.Index(calls, `supvisors.start_process [0, "shop:db"]`) != len(calls)-4 {
+	// The two starts of web and the two queries for unsaved changes follow.
+	if calls := daemon.takeCalls(); slices.Index(calls, `supvisors.start_process [0, "shop:db"]`) != len(calls)-5 {
 		t.Errorf("got the requests %q, want the start of db before those of web", calls)
 	}
 }

@@ -101,6 +101,8 @@ type command struct {
 	// isClusterWide is set if the cluster chooses the nodes on which the command acts, no matter which node
 	// receives the request.
 	isClusterWide bool
+	// awaitsServer is set if the command keeps trying while no node responds.
+	awaitsServer bool
 	// takesModifier allows -f or -BYTES before the arguments, as Supervisor's tail does.
 	takesModifier bool
 	// originalRejectsExtraArgs is set if Supervisor or Supvisors also rejects extra arguments. The rejection

@@ -67,7 +67,7 @@ var programsTopic = topic{
 			summary:         "restart programs, one at a time with --rolling",
 			example:         "--rolling 'web*'",
 			tool:            toolSpec{isAction: true, positional: "names"},
-			flags:           []flag{nodesFlag, rollingFlag, withoutSpareFlag},
+			flags:           []flag{nodesFlag, rollingFlag, restartSoakFlag, withoutSpareFlag},
 			firstPatternArg: 1,
 			minArgs:         1,
 			argCountMessage: "requires a process name",

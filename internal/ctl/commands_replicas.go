@@ -16,6 +16,17 @@ var replicasTopic = topic{
 			maxArgs:   unlimited,
 		},
 		{
+			name:         "wait",
+			completes:    argProcess,
+			summary:      "wait until everything that should run is running and healthy",
+			example:      "shop --timeout 2m",
+			flags:        []flag{waitTimeoutFlag},
+			awaitsServer: true,
+			wording:      plainWording,
+			run:          waitUntilReady,
+			maxArgs:      unlimited,
+		},
+		{
 			name:            "scale",
 			completes:       argCount,
 			summary:         "set the number of replicas of programs",

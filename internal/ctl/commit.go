@@ -3,7 +3,6 @@ package ctl
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/upload"
 	"github.com/supvisors/supvisors/internal/lib/git"
 )
@@ -23,11 +22,4 @@ func (c *control) findCommit(ctx context.Context, u *upload.Upload) git.Commit {
 		c.notef("warning: the version will not record its Git commit: %v", err)
 	}
 	return commit
-}
-
-// reportDroppedCommit explains why the roll-out of an upload lacks the commit that was sent.
-func (c *control) reportDroppedCommit(sent git.Commit, started ops.Rollout) {
-	if !sent.IsZero() && started.Serial > 0 && printableCommit(started.Commit).IsZero() {
-		c.advisef("the version does not record its Git commit, because this node or the Master is too old: upgrade them")
-	}
 }

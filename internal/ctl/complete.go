@@ -117,6 +117,9 @@ func (c *control) completeReplicas(ctx context.Context, kind argumentKind, known
 		switch {
 		case kind == argProcess:
 			words = append(words, p.Namespec(), p.Group+":*")
+			if p.HasBareName {
+				words = append(words, p.Group)
+			}
 		case kind == argApplication:
 			words = append(words, p.Group)
 		case !p.IsJob && !p.IsOnAllNodes:

@@ -43,6 +43,8 @@ var errQuit = errors.New("quit")
 // control runs commands against one server, and holds the state of the current command. It is not safe for
 // concurrent use: code that calls several nodes in parallel makes a copy for each goroutine.
 type control struct {
+	// isInShell is true if the commands come from the prompt, and not from the arguments.
+	isInShell bool
 	options
 	out, errOut io.Writer
 	console     *console.Console
@@ -269,7 +271,13 @@ func (c *control) runCommand(ctx context.Context, cmd *command, args []string) e
 		cmd.printHelpPage(c.out)
 		return nil
 	}
-	return c.dispatch(ctx, in)
+	err = c.dispatch(ctx, in)
+	// Ctrl-C is the normal end of a command that follows, so it leaves only that command, and not the shell.
+	if c.isInShell && errors.Is(err, context.Canceled) && (in.isSet("follow") || in.modifier == "-f") {
+		c.printf("")
+		return nil
+	}
+	return err
 }
 
 // dispatch validates a parsed command, and runs it.
@@ -312,12 +320,16 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 		c.elections = &operation.ElectionWaiter{OnLongWait: c.announceWait}
 		defer func() { c.elections = nil }()
 	}
+	began := time.Now()
 	err := c.dispatchToTarget(ctx, in)
+	err = c.blameUpgrade(ctx, began, err)
 	if cmd.family == familyNative { // The calls that precede the run function may have failed.
-		err = c.reportNative(cmd.name, nil, err)
+		err = c.reportNative(ctx, cmd.name, nil, err)
+	} else if c.reportOldDaemon(ctx, err) {
+		err = nil
 	}
 	if err == nil {
-		c.warnOfUnsavedRequests(ctx, changes)
+		c.reportUnsaved(ctx, changes)
 		c.warnOfMissedMembers(ctx, in, changes)
 	}
 	if isFault(err, rpc.BadName) && !c.isMCPCall { // The error must precede the suggestion.
@@ -393,7 +405,7 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 	}
 	err := in.run(ctx, c, &in)
 	if in.family == familyNative {
-		return c.reportNative(in.name, in.wording, err)
+		return c.reportNative(ctx, in.name, in.wording, err)
 	}
 	return err
 }

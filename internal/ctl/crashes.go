@@ -20,7 +20,7 @@ func showCrashes(ctx context.Context, c *control, in *invocation) error {
 	}
 	reports, raw, err := c.fetchCrashes(ctx, in.names, nodes)
 	if err != nil {
-		return c.reportBadArgument(err)
+		return c.reportBadArgument(ctx, err)
 	}
 	if c.printsJSON {
 		return c.printJSON(raw)
@@ -98,7 +98,7 @@ func (c *control) selectCrashed(ctx context.Context, word string, nodes []string
 	}
 	reports, _, err := c.fetchCrashes(ctx, []string{word}, nodes)
 	if err != nil {
-		return nil, c.reportBadArgument(err)
+		return nil, c.reportBadArgument(ctx, err)
 	}
 	var known []string
 	for _, info := range infos {
@@ -137,7 +137,7 @@ func (c *control) showCrashInContext(ctx context.Context, in *invocation, nodes 
 func (c *control) showClusterCrash(ctx context.Context, in *invocation, name string, nodes []string, number int) error {
 	switch reports, raw, err := c.fetchCrashes(ctx, []string{name}, nodes); {
 	case err != nil:
-		return c.reportBadArgument(err)
+		return c.reportBadArgument(ctx, err)
 	case number > len(reports):
 		if c.isNamedApplication(name) {
 			name = process.ParseNamespec(name).Group
@@ -158,7 +158,7 @@ func (c *control) fetchAndPrintCrash(ctx context.Context, name string, number in
 		return nil
 	}
 	if err != nil {
-		return c.reportBadArgument(err)
+		return c.reportBadArgument(ctx, err)
 	}
 	if c.printsJSON {
 		return c.printJSON(raw)

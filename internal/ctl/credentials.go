@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // tokenVariable is the environment variable that holds a token.
@@ -41,7 +42,11 @@ func (o *options) readTokenFile(option, path string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", option, err)
 	}
-	return o.useToken(option+" "+path, string(data))
+	text, err := textfile.Decode(path, string(data))
+	if err != nil {
+		return fmt.Errorf("%s: %w", option, err)
+	}
+	return o.useToken(option+" "+path, text)
 }
 
 // useToken sets a token as the login. It rejects an empty token, so that a missing secret in a CI pipeline does

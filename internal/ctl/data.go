@@ -198,7 +198,7 @@ func restoreData(ctx context.Context, c *control, in *invocation) error {
 	var err error
 	switch route := dataRoute(app, "restore", in.text("nodes")); source {
 	case ops.FromArchive:
-		if in.isSet("force") { // Older daemons refuse the option.
+		if in.isSet("force") {
 			route += "&force=true"
 		}
 		progress := client.NewProgressReader(archive, in.names[1], c.errOut)

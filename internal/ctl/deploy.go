@@ -161,7 +161,6 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	}
 
 	u.commit = c.findCommit(ctx, u.Upload)
-	u.isPlan = in.isSet("plan")
 	raw, err := c.sendWhenFree(ctx, u, options, wait)
 	local, isLocal := errors.AsType[*upload.PackError](err)
 	switch {
@@ -176,7 +175,6 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	if err != nil {
 		return err
 	}
-	c.reportDroppedCommit(u.commit, r)
 	c.printSentSize(u)
 	return c.showRollout(ctx, r, showOptions{
 		subject:         releaseSubject(u.Subject),

@@ -60,15 +60,11 @@ func (c *control) showAppPlan(raw any) error {
 		c.printf("code:    the same as in version %d", version)
 	}
 	c.printFileChanges(plan.Files)
-	// A daemon that compares the files sends all three lists, even if they are empty.
-	if plan.Files.Added == nil && plan.HasNewCode && plan.Version > 0 {
-		c.advisef("this node is too old to list the files that differ: upgrade it, or connect to another node")
-	}
 	for _, line := range plan.Replicas {
 		c.printf("replicas of %s", console.Sanitize(line))
 	}
 	hasSteps := func(node ops.NodePlan) bool { return len(node.Steps) > 0 }
-	c.printPlanProblems("warning", plan.Warnings)
+	c.printPlanWarnings(plan.Warnings, plan.HasUndefinedDependency)
 	if slices.ContainsFunc(plan.Nodes, hasSteps) {
 		c.printNodePlans(plan.Nodes)
 	}

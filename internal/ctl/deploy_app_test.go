@@ -156,12 +156,11 @@ func TestDeployPlan(t *testing.T) {
 	enterFolder(t, map[string]string{"supvisors.conf": "[app:shop]\n"})
 	for _, test := range []struct {
 		plan, want string
-		isTooOld   bool
 		exit       int
 	}{
 		{plan: `{"version": 7}`, want: "nothing would change"},
 		{plan: `{"version": 7, "files": {"total": 0}}`, want: "nothing would change"},
-		{plan: `{"version": 7, "changes": true, "code": true}`, want: "differs from version 7", isTooOld: true, exit: 3},
+		{plan: `{"version": 7, "changes": true, "code": true}`, want: "differs from version 7", exit: 3},
 		{
 			plan: `{"changes": true, "files": {"added": ["a\nb"], "removed": ["ä"], "total": 5}}`,
 			want: "  added   \"a\\nb\"\n  removed ä\n  and 3 more\n", exit: 3,
@@ -178,9 +177,6 @@ func TestDeployPlan(t *testing.T) {
 		got := runWith(t, "", "-s", url, "deploy", "--plan")
 		if got.exit != test.exit || !strings.Contains(got.out, test.want) {
 			t.Errorf("got %+v, want %q and status %d", got, test.want, test.exit)
-		}
-		if strings.Contains(got.errOut, "too old to list") != test.isTooOld {
-			t.Errorf("%s: got the advice %q", test.plan, got.errOut)
 		}
 		got = runWith(t, "", "-s", url, "deploy", "--plan", "-o", "json")
 		if got.exit != test.exit || !json.Valid([]byte(got.out)) {

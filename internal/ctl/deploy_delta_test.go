@@ -21,14 +21,11 @@ func TestDeltaFallsBack(t *testing.T) {
 		name, base, want string
 		refusal, exit    int
 		isTooLarge       bool
-		refusesPacked    bool
 	}{
-		{name: "older daemon", want: "original"},
+		{name: "no signature", want: "original"},
 		{name: "first version", base: ops.NoBase, want: "repacked"},
 		{name: "kept version", base: "1", want: "delta"},
-		{name: "daemon without repacked bases", base: "1", refusesPacked: true, want: "delta"},
 		{name: "lost base", base: "1", refusal: rpc.NoFile, want: "delta repacked"},
-		{name: "failover to an older daemon", base: "1", refusal: rpc.IncorrectParameters, want: "delta original"},
 		{name: "limit of a proxy", base: ops.NoBase, isTooLarge: true, want: "repacked original"},
 		{name: "other refusal", base: "1", refusal: rpc.Failed, want: "delta", exit: 1},
 	} {
@@ -39,9 +36,6 @@ func TestDeltaFallsBack(t *testing.T) {
 				switch query := r.URL.Query(); {
 				case r.Method == http.MethodGet && test.base == "":
 					w.WriteHeader(http.StatusMethodNotAllowed)
-				case query.Has(ops.PackedParameter) && test.refusesPacked:
-					http.Error(w, fmt.Sprintf(`{"code": %d}`, rpc.IncorrectParameters), http.StatusBadRequest)
-					return
 				case r.Method == http.MethodGet:
 					w.Header().Set(ops.BaseHeader, test.base)
 					w.Write(new(delta.Base).Signature())

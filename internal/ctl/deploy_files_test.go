@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 )
@@ -37,8 +38,8 @@ func TestDeployWarnsOfFiles(t *testing.T) {
 		options, want string // An empty want means that there must be no warning.
 		isArchive     bool
 	}{
-		{want: "uploaded: venv/, z.key, 0.o"},
-		{want: "and 12 more"},
+		{options: "exclude=*.O,*.KEY", want: "case-sensitive: z.key, 0.o"},
+		{options: "exclude=*.O,*.KEY", want: "and 11 more"},
 		{want: ".env is uploaded"},
 		{options: "gitignore=false"},
 		{options: "gitignore=true\nexclude=!venv/a"},
@@ -67,6 +68,45 @@ func TestDeployWarnsOfFiles(t *testing.T) {
 		got := runWith(t, stdin, "-s", url, "deploy", source, "--plan")
 		if got.exit != 0 || !strings.Contains(got.errOut, test.want) || test.want == "" && got.errOut != "" {
 			t.Errorf("%q: got %+v, want status 0 and the warning %q", test.options, got, test.want)
+		}
+	}
+}
+
+func TestDeployRefusesServedIgnoredFiles(t *testing.T) {
+	url := deployServer(t, func(w http.ResponseWriter, r *http.Request) {
+		io.Copy(io.Discard, r.Body)
+		io.WriteString(w, `{"version": 1}`)
+	})
+	enterFolder(t, map[string]string{
+		".gitignore": "*.sql\n.cache\ndist/\n/out/*\nlocal.*\n",
+		"index.html": "", "dump.sql": "", "dist/index.html": "", "out/index.html": "",
+		"public/index.html": "", "public/.cache": "", "public/local.php": "", "public/local.conf": "[app:test]",
+		"docs/index.html": "", "docs/local.env": "", "linked/index.html": "",
+	})
+	for link, target := range map[string]string{"linked/data": "../dump.sql", "built": "dist"} {
+		if err := os.Symlink(target, link); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, test := range []struct {
+		options, static, want string // An empty want means that the deploy must pass.
+	}{
+		{static: ".", want: "dump.sql"},
+		{static: "%(here)s/docs/", want: "docs/local.env"},
+		{static: "linked", want: "dump.sql"},
+		{static: "docs\nenv_files=docs/local.env"},
+		{static: "public/"},
+		{static: "dist/"},
+		{static: "out"},
+		{static: "built"},
+		{static: ".", options: "gitignore=true"},
+		{static: ".", options: "gitignore=false"},
+		{static: "docs", options: "exclude=local.env"},
+	} {
+		write(t, "supvisors.conf", "[app:shop]\n"+test.options+"\n[program:web]\nstatic="+test.static)
+		got := runWith(t, "", "-s", url, "deploy", ".", "--plan")
+		if (got.exit != 0) != (test.want != "") || !strings.Contains(got.out+got.errOut, test.want) {
+			t.Errorf("%+v: got %+v", test, got)
 		}
 	}
 }

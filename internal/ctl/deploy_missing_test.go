@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestDeployNamesMissingContent(t *testing.T) {
+func TestDeployRefusesMissingContent(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("the test needs git")
 	}
@@ -21,7 +21,8 @@ func TestDeployNamesMissingContent(t *testing.T) {
 	})
 	pointer := "version https://git-lfs.github.com/spec/v1\noid sha256:" + strings.Repeat("a", 64) + "\nsize 5000\n"
 	const commit = "git init; git add .; git -c user.name=Ann -c user.email=ann@example.test commit -m First\n"
-	const refusal, warning = "img/a.png\ndeploy: run git lfs pull", "not in the checkout: img/a.png;"
+	const refusal, missing = "img/a.png\ndeploy: run git lfs pull", "not in the checkout: img/a.png\n"
+	const submodule = `mkdir theme; git update-index --add --cacheinfo "160000,$(git rev-parse HEAD),theme"`
 	for name, test := range map[string]struct {
 		script, exclude, want string
 		isArchive             bool
@@ -32,9 +33,11 @@ func TestDeployNamesMissingContent(t *testing.T) {
 		"text about pointers":     {script: "cat sample .gitattributes >img/a.png"},
 		"no repository":           {script: "mv sample img/a.png; rm -rf .git", want: refusal},
 		"archive":                 {script: "mv sample img/a.png; rm -rf .git", isArchive: true, want: refusal},
-		"sparse":                  {script: "git sparse-checkout set --cone other", want: warning},
-		"deleted":                 {script: "rm -r img", want: warning},
+		"sparse":                  {script: "git sparse-checkout set --cone other", want: missing},
+		"deleted":                 {script: "rm -r img", want: missing},
 		"deleted and excluded":    {script: "rm -r img", exclude: "img/"},
+		"empty submodule":         {script: submodule, want: "empty submodules: theme\n"},
+		"excluded submodule":      {script: submodule, exclude: "/theme"},
 		"removed with Git":        {script: "git rm -r img"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -50,7 +53,7 @@ func TestDeployNamesMissingContent(t *testing.T) {
 				source, stdin = "-", zipFolder(t)
 			}
 			got := runWith(t, stdin, "-s", url, "deploy", source, "--plan")
-			if isRefused := got.exit != 0; isRefused != (test.want == refusal) {
+			if isRefused := got.exit != 0; isRefused != (test.want != "") {
 				t.Errorf("the status is wrong: %+v", got)
 			}
 			hasUnwantedMessage := test.want == "" && got.errOut != ""

@@ -61,22 +61,6 @@ func TestDeployFollowsThroughRestart(t *testing.T) {
 	}
 }
 
-func TestDeployFollowsEarlierRelease(t *testing.T) {
-	url := deployServer(t, func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case "/rpc/ops.rollout_output":
-			http.Error(w, `{"code": 1, "message": "UNKNOWN_METHOD"}`, http.StatusNotFound)
-		case "/rpc/ops.rollout":
-			io.WriteString(w, `{"state": "done", "lines": ["begun", "ended"]}`)
-		default:
-			io.WriteString(w, begunRollout)
-		}
-	})
-	if got := runWith(t, "", "-s", url, "deploy", "shop", "-"); got.out != "begun\nended\n" || got.exit != 0 {
-		t.Errorf("got %+v, want both lines and status 0", got)
-	}
-}
-
 func TestDeployExplainsLimitOfProxy(t *testing.T) {
 	url := deployServer(t, func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "<html>", http.StatusRequestEntityTooLarge)

@@ -16,16 +16,11 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return nil
 	}
-	args := func(wait bool) []any {
-		if in.isSet("force") { // Earlier releases lack the parameter.
-			return []any{nodes, wait, true}
-		}
-		return []any{nodes, wait}
-	}
+	args := func(wait bool) []any { return []any{nodes, wait, in.isSet("force")} }
 	if in.isSet("no-wait") || c.printsJSON {
 		return c.changeNodes(ctx, in, nil, args(!in.isSet("no-wait"))...)
 	}
-	changes, err := fetch[[]ops.NodeChange](ctx, c, "ops.drain", args(false)...)
+	changes, _, err := c.fetchNodeChanges(ctx, in, args(false))
 	if err != nil {
 		return err
 	}
@@ -38,7 +33,7 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 			}
 		}
 	}
-	// Only the first call knows of the steps that the drain repeats, and those may make the second call slow.
+	// The second call may be slow, and does not warn of the files that a replica has left behind by then.
 	warned := c.printNodeWarnings(changes, nil)
 	return c.changeNodes(ctx, in, warned, args(true)...)
 }
@@ -79,8 +74,7 @@ func (c *control) namedNodes(in *invocation) (nodes string, ok bool) {
 // changeNodes calls the RPC method of drain, undrain or remove-node, and prints the result for each node. warned
 // lists the warnings that the command has printed already.
 func (c *control) changeNodes(ctx context.Context, in *invocation, warned []string, args ...any) error {
-	method := "ops." + strings.ReplaceAll(in.name, "-", "_")
-	changes, raw, err := fetchRaw[[]ops.NodeChange](ctx, c, method, args...)
+	changes, raw, err := c.fetchNodeChanges(ctx, in, args)
 	if err != nil {
 		return err
 	}
@@ -100,6 +94,18 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, warned []stri
 	}
 	c.printNodeWarnings(changes, warned)
 	return err
+}
+
+// fetchNodeChanges calls the RPC method of a command. With --repeat-steps, it appends the argument repeat_steps.
+func (c *control) fetchNodeChanges(ctx context.Context, in *invocation, args []any) ([]ops.NodeChange, any, error) {
+	method := "ops." + strings.ReplaceAll(in.name, "-", "_")
+	if in.isSet("repeat-steps") {
+		changes, raw, err := fetchRaw[[]ops.NodeChange](ctx, c, method, append(slices.Clip(args), true)...)
+		if !lacksRepeatSteps(err) {
+			return changes, raw, err
+		}
+	}
+	return fetchRaw[[]ops.NodeChange](ctx, c, method, args...)
 }
 
 // printNodeWarnings prints each warning that is not in warned yet, and returns the extended list.
@@ -133,7 +139,7 @@ func formatNodeChange(change ops.NodeChange, moved bool) (text string, ok bool) 
 	node := console.Sanitize(change.Node)
 	state := change.State
 	stay := 0
-	ok = change.Error == ""
+	ok = change.Error == "" && len(change.Failures()) == 0
 	for _, p := range change.Processes {
 		name := console.Sanitize(p.Name)
 		there := console.Sanitize(p.Node)
@@ -144,7 +150,6 @@ func formatNodeChange(change ops.NodeChange, moved bool) (text string, ok bool) 
 			reason = "stays: " + reason
 			fallthrough
 		case reason != "":
-			ok = false
 			fmt.Fprintf(&b, "%s %s: ERROR (%s)\n", node, name, reason)
 		case moved:
 			fmt.Fprintf(&b, "%s %s: moved to %s\n", node, name, there)

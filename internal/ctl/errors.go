@@ -108,7 +108,7 @@ func errorReason(err error) string {
 	if !ok {
 		return err.Error()
 	}
-	return strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
+	return fault.Detail()
 }
 
 // isUnauthorized reports whether the server has responded with HTTP status 401.

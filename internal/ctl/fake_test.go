@@ -38,8 +38,8 @@ func TestMain(m *testing.M) {
 // all other methods, or "GET path" for a stream.
 //
 // The value {"fault": [code, text]} sends an RPC fault, {"http": status} sends that HTTP status, {"raw": text}
-// sends a body that is not XML-RPC, and {"hang": true} never responds. A stream that ends with "..." stays
-// open.
+// sends a body that is not XML-RPC, {"disconnect": true} closes the connection, and {"hang": true} never responds. A
+// stream that ends with "..." stays open.
 type fake struct {
 	url     string
 	port    int
@@ -142,7 +142,7 @@ func (f *fake) answer(w http.ResponseWriter, r *http.Request, method, args strin
 	if !ok && !strings.Contains(args, `"ops.replicas"`) { // The general reply to ops.on is no list of replicas.
 		reply, ok = f.replies[method]
 	}
-	if !ok && !slices.Contains([]string{"ops.start", "ops.stop", "ops.restart"}, method) { // The fake is an older server.
+	if !ok && !slices.Contains([]string{"ops.start", "ops.stop", "ops.restart"}, method) { // Supervisor lacks these.
 		reply, ok = f.replies["*"]
 	}
 	if !ok {
@@ -152,6 +152,9 @@ func (f *fake) answer(w http.ResponseWriter, r *http.Request, method, args strin
 	if status, ok := special["http"].(int); ok {
 		w.WriteHeader(status)
 		return
+	}
+	if special["disconnect"] == true {
+		panic(http.ErrAbortHandler)
 	}
 	if special["hang"] == true {
 		<-r.Context().Done()

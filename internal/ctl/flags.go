@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/supvisors/supvisors/internal/lib/cmdline"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -100,6 +100,11 @@ var (
 		long:        "rolling",
 		kind:        rpc.Boolean,
 		description: "handle one process at a time, and stop at the first failure",
+	}
+	repeatStepsFlag = flag{
+		long:        "repeat-steps",
+		kind:        rpc.Boolean,
+		description: "continue even if that repeats a finished step without a step_scope",
 	}
 	withoutSpareFlag = flag{
 		long:        "force",
@@ -390,10 +395,7 @@ func (in *invocation) resolveTimes() error {
 func quoteWords(words []string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
-		quoted[i] = word
-		if word == "" || strings.ContainsFunc(word, unicode.IsSpace) || strings.ContainsAny(word, `'"\`) {
-			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'"'"'`) + "'"
-		}
+		quoted[i] = shellword.Quote(word)
 	}
 	return strings.Join(quoted, " ")
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
@@ -60,14 +59,11 @@ func (c *control) failWithHint(status int, line, name, hint string) {
 	c.printWithHint(line, name, hint)
 }
 
-// noMajority is the phrase by which, as the manual promises, a script recognizes a node without a majority.
-const noMajority = "no majority"
-
 // printHint gives advice about the named process, unless the hint is empty. A refusal for lack of a majority is not
 // advice, and Supervisor never gives it, so scripts receive it too.
 func (c *control) printHint(name, hint string) {
 	switch {
-	case strings.Contains(hint, noMajority):
+	case ops.NoMajority.IsIn(hint):
 		c.notef("%s: %s", name, hint)
 	case hint != "":
 		c.advisef("%s: %s", name, hint)

@@ -28,7 +28,7 @@ func showHistory(ctx context.Context, c *control, in *invocation) error {
 		return h.follow(ctx, nodes)
 	}
 	_, err = h.printPast(ctx, nodes)
-	return c.reportBadArgument(err)
+	return c.reportBadArgument(ctx, err)
 }
 
 // selectEventNodes returns the nodes that history or crashes reads. Without --nodes, nil stands for the server.
@@ -102,7 +102,7 @@ func (c *control) printWhy(ctx context.Context, name string) error {
 		err = rpc.NewFault(rpc.BadName, name)
 	}
 	if err != nil {
-		return c.reportBadArgument(err)
+		return c.reportBadArgument(ctx, err)
 	}
 	if c.printsJSON {
 		return c.printJSON(raw)
@@ -140,7 +140,7 @@ func (c *control) explainTroubledApp(ctx context.Context, words []string) *view.
 
 // reportBadArgument prints the RPC faults for an unknown node, an unknown process and invalid parameters, and
 // returns nil. It returns any other error unprinted.
-func (c *control) reportBadArgument(err error) error {
+func (c *control) reportBadArgument(ctx context.Context, err error) error {
 	fault, ok := asFault(err)
 	if !ok {
 		return err
@@ -157,7 +157,9 @@ func (c *control) reportBadArgument(err error) error {
 		name, _ := ops.CutHint(text)
 		c.failUnknownName(exitGeneric, "%s: ERROR (no such process)%s", name, strings.TrimPrefix(text, name))
 	case fault.Code == rpc.IncorrectParameters:
-		c.failOnStderr(exitInvalidArgs, "%s", fault.Text)
+		if !c.reportOldDaemon(ctx, err) {
+			c.failOnStderr(exitInvalidArgs, "%s", fault.Text)
+		}
 	default:
 		return err
 	}

@@ -74,7 +74,7 @@ func (h historyReader) follow(ctx context.Context, nodes []string) error {
 	}
 	past, err := h.printPast(ctx, nodes)
 	if err != nil {
-		return h.c.reportBadArgument(err)
+		return h.c.reportBadArgument(ctx, err)
 	}
 	ctx, end := context.WithCancel(ctx)
 	defer end()

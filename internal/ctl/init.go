@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/scaffold"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process/domain"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -45,12 +46,12 @@ func initApp(ctx context.Context, c *control, in *invocation) error {
 	}
 	var next []string
 	if report.EnvFile != "" {
-		next = append(next, "supervisorctl secret import "+report.App+" "+console.QuoteWord(report.EnvFile))
+		next = append(next, "supervisorctl secret import "+report.App+" "+shellword.Quote(report.EnvFile))
 	}
 	if folder == "." {
 		next = append(next, "supervisorctl deploy")
 	} else {
-		next = append(next, "supervisorctl deploy "+console.QuoteWord(folder))
+		next = append(next, "supervisorctl deploy "+shellword.Quote(folder))
 	}
 	c.printf("Wrote %s for the app %s (%s).", console.Sanitize(report.Path), report.App,
 		cmp.Or(strings.Join(report.Sources, ", "), "a skeleton"))

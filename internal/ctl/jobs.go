@@ -9,7 +9,7 @@ import (
 )
 
 // findUnnamedJobs sets c.unnamedJobs to the scheduled jobs that the user did not name explicitly. Supervisor
-// and earlier releases respond with a fault; the set is then empty, and the command starts every process.
+// responds with a fault; the set is then empty, and the command starts every process.
 func (c *control) findUnnamedJobs(ctx context.Context, in *invocation) error {
 	var err error
 	c.unnamedJobs, err = operation.UnnamedJobs(ctx, c.callNode, c.node, c.replicas.Expand(in.rawNames))

@@ -123,7 +123,7 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 	defer cluster.Close()
 	nodes, err := cluster.Connect(ctx)
 	if err != nil {
-		return c.reportFailedLogin(in, l, err)
+		return c.reportFailedLogin(ctx, in, l, err)
 	}
 	name := in.text("name")
 	if name == "" {
@@ -142,9 +142,9 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 }
 
 // reportFailedLogin prints why no node has accepted a login, and names the flags that may help.
-func (c *control) reportFailedLogin(in *invocation, l login.Login, err error) error {
+func (c *control) reportFailedLogin(ctx context.Context, in *invocation, l login.Login, err error) error {
 	unavailable, ok := errors.AsType[*client.UnavailableError](err)
-	err = c.reportNative(in.name, plainWording, err)
+	err = c.reportNative(ctx, in.name, plainWording, err)
 	if ok && unavailable.IsUnreachable && !unavailable.IsLoginRefused && in.text("address") == "" {
 		_, port, _ := net.SplitHostPort(l.Nodes[0].Address) // login.Parse has checked the address.
 		c.notef("If the server has a private address, as in most clouds, add its public one: --address HOST:%s", port)

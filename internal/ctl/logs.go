@@ -7,19 +7,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/logjson"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -107,7 +105,7 @@ func mergeLogs(ctx context.Context, c *control, in *invocation) error {
 			err = nil
 		}
 		if err != nil || !in.isSet("follow") || ctx.Err() != nil {
-			return cmp.Or(c.reportBadArgument(err), ctx.Err())
+			return cmp.Or(c.reportBadArgument(ctx, err), ctx.Err())
 		}
 		// The stream has ended, usually because the daemon is being upgraded. The loop reconnects after a short
 		// pause.
@@ -124,11 +122,11 @@ func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map
 	}
 	lines, err := fetch[[]ops.LogLine](ctx, c, "ops.logs",
 		append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...))
-	out := bufio.NewWriter(c.out)
+	printer := c.newLogPrinter(in)
 	for _, l := range lines {
-		c.writeLine(out, in, &l)
+		printer.print(l)
 	}
-	return cmp.Or(c.reportBadArgument(err), out.Flush())
+	return cmp.Or(c.reportBadArgument(ctx, err), printer.out.Flush())
 }
 
 // copyLines prints the new log lines of one HTTP response, and records them in cursor.
@@ -139,11 +137,12 @@ func (c *control) copyLines(ctx context.Context, query url.Values, in *invocatio
 	}
 	defer response.Body.Close()
 	cursor.begin(response.Header.Get(rpc.ResumeTrailer))
-	out := bufio.NewWriterSize(c.out, 64<<10)
-	defer out.Flush()
+	printer, follows := c.newLogPrinter(in), in.isSet("follow")
+	defer printer.out.Flush()
+	var decoder logjson.Decoder
 	lines := bufio.NewReaderSize(response.Body, 64<<10)
 	for {
-		data, err := lines.ReadBytes('\n')
+		data, err := readLogLine(lines)
 		if errors.Is(err, io.EOF) && len(data) == 0 {
 			cursor.end(response.Trailer.Get(rpc.ResumeTrailer))
 			return nil
@@ -151,26 +150,47 @@ func (c *control) copyLines(ctx context.Context, query url.Values, in *invocatio
 		if err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
-		var line ops.LogLine
-		if err := json.Unmarshal(data, &line); err != nil {
+		line, err := decodeLogLine(&decoder, data)
+		if err != nil {
 			return err
 		}
-		reason, isUnread := strings.CutPrefix(line.Text, ops.UnreadNodePrefix)
-		isNew := !in.isSet("follow") || cursor.add(line)
+		unread := cmp.Or(line.Unread, ops.UnreadReasonOf07(line.Name, line.Text))
+		isNew := !follows || cursor.add(line)
 		switch {
-		case isUnread && line.Name == "":
-			c.reportUnreadNode(in, line.Node, strings.TrimSuffix(reason, ")"))
+		case unread != "":
+			c.reportUnreadNode(in, line.Node, unread)
 		case isNew && c.printsJSON:
-			out.Write(data)
+			printer.out.Write(data)
 		case isNew:
-			c.writeLine(out, in, &line)
+			printer.print(line)
 		}
 		if lines.Buffered() == 0 {
-			if err := out.Flush(); err != nil {
+			if err := printer.out.Flush(); err != nil {
 				return err
 			}
 		}
 	}
+}
+
+// readLogLine is like r.ReadBytes('\n'), but its result is valid only until the next read.
+func readLogLine(r *bufio.Reader) ([]byte, error) {
+	data, err := r.ReadSlice('\n')
+	if err != bufio.ErrBufferFull {
+		return data, err
+	}
+	start := slices.Clone(data)
+	rest, err := r.ReadBytes('\n')
+	return append(start, rest...), err
+}
+
+// decodeLogLine decodes a line of the log stream.
+func decodeLogLine(d *logjson.Decoder, data []byte) (ops.LogLine, error) {
+	if l, ok := d.Decode(data); ok {
+		return ops.LogLine{Time: l.Time, Node: l.Node, Name: l.Name, Text: l.Text}, nil
+	}
+	var line ops.LogLine
+	err := json.Unmarshal(data, &line)
+	return line, err
 }
 
 // reportUnreadNode prints that the server could not read the logs of a node.
@@ -180,36 +200,4 @@ func (c *control) reportUnreadNode(in *invocation, node, reason string) {
 	} else {
 		c.failOnStderr(exitGeneric, "%s: ERROR (%s)", node, reason)
 	}
-}
-
-// writeLine prints a log line, prefixed with the time, node and process as the flags request.
-func (c *control) writeLine(out *bufio.Writer, in *invocation, l *ops.LogLine) {
-	colours := c.console.HasColours()
-	if in.isSet("time") {
-		at := "-" // The dash stands for an unknown time.
-		if t, err := time.Parse(time.RFC3339Nano, l.Time); err == nil && in.isSet("utc") {
-			at = t.UTC().Format("2006-01-02T15:04:05.000Z")
-		} else if err == nil {
-			at = t.Local().Format("2006-01-02T15:04:05.000")
-		}
-		out.WriteString(at + " ")
-	}
-	if in.isSet("node-prefix") {
-		out.WriteString(console.Sanitize(l.Node) + " ")
-	} else if !in.isSet("no-prefix") {
-		// l.Name is empty if the line is a notice of the daemon.
-		name := console.Sanitize(strings.TrimSpace(l.Node + " " + l.Name))
-		if colours {
-			name = colourize(name)
-		}
-		out.WriteString(name + " | ")
-	}
-	out.WriteString(console.FormatLogLine(l.Text, colours) + "\n")
-}
-
-// colourize wraps a name in one of six terminal colours. The same name always gets the same colour.
-func colourize(name string) string {
-	sum := fnv.New32()
-	sum.Write([]byte(name))
-	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", 31+sum.Sum32()%6, name)
 }

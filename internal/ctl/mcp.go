@@ -52,6 +52,8 @@ func describeArgument(name string) string {
 		return "only this stream"
 	case "force":
 		return withoutSpareFlag.description
+	case "soak":
+		return restartSoakFlag.description + ", in seconds"
 	case "rolling":
 		return "handle one process at a time, and stop at the first failure"
 	}

@@ -70,7 +70,7 @@ func (c *control) warnOfTokens(ctx context.Context, node string) {
 	nick := c.nickOf(ctx, node)
 	byNode := map[string][]string{}
 	for _, token := range tokens {
-		// The tokens of earlier releases name no node.
+		// The tokens that earlier releases have stored name no node.
 		byNode[token.Node] = append(byNode[token.Node], token.Name)
 	}
 	warn := func(names []string, origin string) {

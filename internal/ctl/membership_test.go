@@ -37,7 +37,7 @@ func TestFleetCommands(t *testing.T) {
 		{
 			[]string{"join-token", "--expires", "soon"},
 			result{"", "INCORRECT_PARAMETERS: expires: no time\n", 2},
-			"ops.join_token [[{expires soon}]]",
+			"ops.join_token [[{expires soon}]]; ops.info []",
 		},
 		{[]string{"join-token", "x"}, result{"", "join-token: takes no names\n", 2}, ""},
 		{[]string{"join-token", "--what"}, result{"", "join-token: option --what not recognized\n", 2}, ""},
@@ -74,7 +74,7 @@ func TestFleetCommands(t *testing.T) {
 	}
 }
 
-// TestRevokeNamesTokens revokes a node by its identifier. The token without a node comes from an earlier release.
+// TestRevokeNamesTokens revokes a node by its identifier. The token without a node was stored by an earlier release.
 func TestRevokeNamesTokens(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"ops.revoke":                       true,

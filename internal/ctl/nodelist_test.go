@@ -1,22 +1,23 @@
 package ctl
 
-import "testing"
+import (
+	"testing"
 
-func TestNodesOfOlderDaemon(t *testing.T) {
+	"github.com/supvisors/supvisors/internal/api/ops"
+)
+
+func TestNodesShowsWhatIsUnknown(t *testing.T) {
 	type members = map[string]any
 	server := newFake(t, members{
-		"*": members{"fault": []any{1, "UNKNOWN_METHOD"}},
-		"supvisors.get_all_instances_info": []any{
-			members{"nick_identifier": "n1", "statename": "RUNNING"},
-			members{"nick_identifier": "n2", "statename": "STOPPED", "reason": "it is lost"},
-			members{"nick_identifier": "n3", "statename": "STOPPED", "revoked": true},
-			members{"nick_identifier": "n4", "statename": "RUNNING"},
+		"supervisor.getVersion": apiVersion,
+		"ops.nodes": []ops.Node{
+			{Name: "n4", State: "UNKNOWN", Reason: "it does not respond"},
+			{
+				Name: "n1", State: "RUNNING", IsMaster: true, IsDrained: true, Replicas: new(1),
+				HostInfo: ops.HostInfo{Version: "0.0.9", Commit: "1a2b3c4d5e"},
+			},
+			{Name: "n2", State: "STOPPED", Reason: "it is lost"},
 		},
-		"supvisors.get_master_identifier": members{"nick_identifier": "n1"},
-		"supvisors.get_instance_reasons":  []any{members{"nick_identifier": "n1", "drained": true}},
-		"ops.replicas":                    []any{members{"replicas": []any{members{"node": "n1", "pid": 7}}}},
-		`ops.on ["n1", "ops.info", []]`:   []any{members{"value": members{"version": "0.0.9", "commit": "1a2b3c4d5e"}}},
-		`ops.on ["n4", "ops.info", []]`:   members{"hang": true},
 	})
 	const want = `NODE  STATE    VERSION        REPLICAS  FREE-MEMORY  FREE-DISK
 n1    RUNNING  0.0.9+1a2b3c4  1         ?            ?          Master, drained

@@ -126,7 +126,7 @@ func (c *control) reachableNodes(ctx context.Context, nodes string) (reachable [
 		}
 		reachable = append(reachable, a.Node)
 	}
-	return reachable, c.reportBadArgument(err)
+	return reachable, c.reportBadArgument(ctx, err)
 }
 
 // callViaServer calls a method on c.node by asking the server to forward the call.

@@ -59,7 +59,7 @@ func runOneOff(ctx context.Context, c *control, in *invocation) error {
 	case isUnauthorized(err):
 		c.failOnStderr(runstream.StatusFailed, "run: the server requires a valid login: use -u and -p, or --token-file")
 	case err != nil:
-		err = c.reportNative(in.name, plainWording, err)
+		err = c.reportNative(ctx, in.name, plainWording, err)
 		c.sawUnknownName = !c.isUnreachable   // The refusal of a stream has no fault code.
 		c.exitStatus = runstream.StatusFailed // Any other status could be that of the remote command.
 		return err

@@ -20,6 +20,14 @@ import (
 // first request.
 const progressPause = 100 * time.Millisecond
 
+var restartSoakFlag = flag{
+	long:        "soak",
+	kind:        rpc.Int,
+	isSeconds:   true,
+	placeholder: "DURATION",
+	description: "halt if a restarted replica does not stay RUNNING for this long",
+}
+
 // runVerb implements the commands start, stop, restart, signal and clear.
 func runVerb(ctx context.Context, c *control, in *invocation) error {
 	var nodes []string
@@ -66,12 +74,14 @@ func (p nodePrefixer) Write(text []byte) (int, error) {
 // sendVerb turns a command into a request, and passes the resulting events to observe.
 func sendVerb(ctx context.Context, c *control, in *invocation, nodes []string, observe func(ops.Event) error) error {
 	first := in.firstPatternArg - 1
+	soak, _ := in.flagValues[restartSoakFlag.long].(int)
 	request := ops.Request{
 		Names:             in.names[first:],
 		Typed:             in.rawNames,
 		Nodes:             nodes,
 		IsRolling:         in.isSet("rolling"),
 		IsForced:          in.isSet("force"),
+		Soak:              soak,
 		UsesMaster:        c.cluster() != nil,
 		IsServerArbitrary: c.serverNode != "",
 	}
@@ -79,14 +89,14 @@ func sendVerb(ctx context.Context, c *control, in *invocation, nodes []string, o
 	if err != nil {
 		return err
 	}
-	// The client applies local_names itself, because a daemon of an earlier release would act on all nodes.
+	// The client applies local_names itself, because a request cannot carry that option.
 	if ops.TraitsOf(in.verb.Method()).Delegates && !hasLocalNames {
 		return operate(ctx, c, in.verb, request, observe)
 	}
 	runner := fallback.NewRunner(c.callNode)
 	runner.Observe = observe
 	runner.HasLocalNames = hasLocalNames
-	runner.WarnsOfUnsaved = hasLocalNames
+	runner.FailsIfUnsaved = hasLocalNames
 	return runner.Run(ctx, in.verb, request, toAnySlice(in.names[:first])...)
 }
 
@@ -123,6 +133,7 @@ func operate(ctx context.Context, c *control, verb ops.Verb, request ops.Request
 		return cmp.Or(err, observerErr, report.Err())
 	}
 	runner := fallback.NewRunner(server.callNode)
+	runner.FailsIfUnsaved = isUpgrading(err)
 	runner.Observe = func(e ops.Event) error {
 		isSameStep := func(old ops.Event) bool { return old.Name == e.Name && old.Verb == e.Verb && old.Node == e.Node }
 		if e.IsFailure() || !slices.ContainsFunc(shown, isSameStep) {

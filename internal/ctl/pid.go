@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -65,7 +66,8 @@ func (c *control) noteRemote(ctx context.Context, name string) {
 	}
 	all, _ := c.locate(ctx) // An error only means that there is no note.
 	if l, _ := all.Find(name); l.IsRemote() {
-		c.advisef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "), strings.Join(l.Running, ","))
+		c.advisef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "),
+			shellword.Quote(strings.Join(l.Running, ",")))
 	}
 }
 

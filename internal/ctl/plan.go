@@ -31,7 +31,7 @@ func (c *control) reportUnapplied(ctx context.Context) {
 			c.advisef("%s %s is not applied yet: it takes effect after supervisorctl reload",
 				s.Name, strings.Join(s.Options, ", "))
 			if slices.Contains(s.Options, "core_identifiers") {
-				c.advisef("the voters of QUORUM need no reload: they follow core_identifiers " +
+				c.advisef("the voters need no reload: they follow core_identifiers " +
 					"once every node has run reread")
 			}
 		}
@@ -105,7 +105,7 @@ func (c *control) fetchPlan(ctx context.Context, nodes string, options rpc.Map) 
 	}
 	responses, err := fetch[[]ops.NodeAnswer](ctx, c, "ops.on", nodes, "ops.plan", []any{options})
 	if err != nil {
-		return nil, c.reportBadArgument(err)
+		return nil, c.reportBadArgument(ctx, err)
 	}
 	for _, a := range responses {
 		if text := a.Error; text != "" {

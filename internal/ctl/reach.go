@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
@@ -28,10 +28,8 @@ type changeLog struct {
 	hasActed          atomic.Bool
 	hasStoredSettings atomic.Bool
 	hasStoredTokens   atomic.Bool
-	// requests has the starts and stops of Supvisors' commands. It is nil for other commands.
+	// requests has the lasting changes of Supvisors' commands. It is nil for other commands.
 	requests *operation.RequestLog
-	// warnings has the sentences that warnOnce has printed, as its keys.
-	warnings sync.Map
 }
 
 // recordChange notes a request that changes something. A nil log records nothing.
@@ -57,28 +55,26 @@ func newChangeLog(in *invocation) *changeLog {
 	return &changeLog{}
 }
 
-// recordCall notes a call that has ended with err, in case it is a start or a stop. A nil log records nothing.
+// recordCall notes a call that has ended with err, in case it makes a lasting change. A nil log records nothing.
 func (l *changeLog) recordCall(node, method string, args []any, err error) {
 	if l != nil && l.requests != nil {
 		l.requests.Record(node, method, args, err)
 	}
 }
 
-// warnOnce prints a warning, unless the running command has printed it already.
-func (c *control) warnOnce(sentence string) {
-	if _, isRepeated := c.changes.warnings.LoadOrStore(sentence, true); !isRepeated {
-		c.notef("warning: %s", sentence)
-	}
-}
-
-// warnOfUnsavedRequests names the nodes that could not write a start or stop of one of Supvisors' commands to disk.
-func (c *control) warnOfUnsavedRequests(ctx context.Context, changes *changeLog) {
+// reportUnsaved makes one of Supvisors' commands fail if no node could write its change to disk.
+func (c *control) reportUnsaved(ctx context.Context, changes *changeLog) {
 	if changes.requests == nil {
 		return
 	}
-	for _, sentence := range changes.requests.DescribeUnsaved(ctx, c.callNode) {
-		c.notef("warning: %s", sentence)
+	for _, failure := range changes.requests.FindUnsaved(ctx, c.callNode) {
+		c.printFailure(failure)
 	}
+}
+
+// printFailure prints a failed event on standard error, and sets the exit status.
+func (c *control) printFailure(failure ops.Event) {
+	c.failOnStderr(exitGeneric, "%s: ERROR (%s)", console.Sanitize(failure.Name), console.Sanitize(failure.Text))
 }
 
 // hasChangedCluster reports whether a command has asked for a change that concerns all members. The commands of
@@ -90,20 +86,20 @@ func (l *changeLog) hasChangedCluster(in *invocation) bool {
 	return l.hasStoredSettings.Load() || l.hasActed.Load() && isForCluster
 }
 
-// warnOfMissedMembers names the members that a command has not reached, and those that could not store its change. It
-// leaves the exit status as it is.
+// warnOfMissedMembers names the members that a command has not reached, and those that could not store its change. The
+// command fails only if no member could store a change to the tokens.
 func (c *control) warnOfMissedMembers(ctx context.Context, in *invocation, changes *changeLog) {
 	if !changes.hasChangedCluster(in) || c.exitStatus == exitInvalidArgs || c.exitStatus == exitStatusUnknown {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
-	// The query fails in other ways if the daemon is too old, or if the command has revoked the caller's own login.
+	// The query fails in other ways if the server is Supervisor, or if the command has revoked the caller's own login.
 	nodes, err := fetch[[]ops.Node](ctx, c.forNode(""), "ops.nodes")
 	if errors.Is(err, context.DeadlineExceeded) {
 		c.notef("warning: the daemon does not say which members %s has reached; check with supervisorctl nodes", in.name)
 	}
-	var absent []string
+	var absent, withoutTokens []string
 	for _, n := range nodes {
 		switch {
 		case n.IsReachedByMaster:
@@ -112,25 +108,14 @@ func (c *control) warnOfMissedMembers(ctx context.Context, in *invocation, chang
 		case n.StoreError != "" && changes.hasStoredSettings.Load() && c.exitStatus == exitSuccess:
 			c.notef("warning: %s applies the change, but cannot store it yet: %s", n.Name, n.StoreError)
 		case n.HasUnsavedTokens && changes.hasStoredTokens.Load() && c.exitStatus == exitSuccess:
-			c.warnOnce(ops.DescribeUnsavedTokens(n.Name))
+			withoutTokens = append(withoutTokens, n.Name)
 		}
+	}
+	if len(withoutTokens) > 0 && len(withoutTokens)+len(absent) == len(nodes) {
+		c.failOnStderr(exitGeneric, "%s: %s", in.name, ops.DescribeUnsaved(strings.Join(withoutTokens, ", ")))
 	}
 	// A node that has left its cluster does not list itself, and has no members to reach.
 	if 0 < len(absent) && len(absent) < len(nodes) {
 		c.notef("warning: %s did not reach %s; supervisorctl nodes says why", in.name, strings.Join(absent, ", "))
-	}
-}
-
-// warnOfUnreachedNodes names the lost nodes that may still run a process that one of Supvisors' commands has stopped. It
-// prints nothing if the server cannot tell. The command stop gets the same warning from the daemon.
-func (c *control) warnOfUnreachedNodes(ctx context.Context, stopped []string) {
-	if len(stopped) == 0 {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
-	defer cancel()
-	locations, _ := operation.Locate(ctx, c.callNode)
-	for _, sentence := range locations.DescribeUnreached(stopped) {
-		c.notef("warning: %s", sentence)
 	}
 }

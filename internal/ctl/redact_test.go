@@ -32,7 +32,7 @@ func TestMayContainSecret(t *testing.T) {
 func TestUnreachableServerIsRedacted(t *testing.T) {
 	var out outcome
 	c := newControl(options{serverURL: "http://ann:secret@n1:9001"}, nil, &out, &out)
-	c.reportNative("apps", plainWording, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED})
+	c.reportNative(t.Context(), "apps", plainWording, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED})
 	if got, want := out.String(), "http://ann:xxxxx@n1:9001"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// fetchReplicas returns the replicated programs of some groups, or of all groups if there are no names. Supervisor and
-// earlier releases respond with a fault, and have no replicas.
+// fetchReplicas returns the replicated programs of some groups, or of all groups if there are no names. Supervisor
+// responds with a fault, and has no replicas.
 func (c *control) fetchReplicas(ctx context.Context, groups []string) (operation.Programs, error) {
 	return operation.FetchPrograms(ctx, c.callNode, c.node, groups)
 }

@@ -7,6 +7,7 @@ import (
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -76,7 +77,8 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		if len(found) > 0 && found[0].Program.HasBareName || c.isNamedApplication(name) {
 			name = strings.TrimSuffix(name, ":*") // A shell may reject the asterisk.
 		}
-		c.advisef("%s has no output on %s. To see both stdout and stderr, write: logs %[1]s", name, channel)
+		c.advisef("%s has no output on %s. To see both stdout and stderr, write: logs %s", name, channel,
+			shellword.Quote(name))
 	}
 	return nil
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// fetch calls an ops method, and decodes its result. The members that an older daemon lacks are zero.
+// fetch calls an ops method, and decodes its result. The members that the daemon does not send are zero.
 func fetch[T any](ctx context.Context, c *control, method string, args ...any) (T, error) {
 	result, _, err := fetchRaw[T](ctx, c, method, args...)
 	return result, err
 }
 
 // fetchRaw is like fetch, and also returns the result as the daemon has sent it. That is what "-o json" prints, so that
-// the output has the members of a newer daemon, and none that an older one lacks.
+// the output has exactly the members of the daemon's release.
 func fetchRaw[T any](ctx context.Context, c *control, method string, args ...any) (result T, raw any, err error) {
 	err = c.call(ctx, method, &raw, args...)
 	raw, err = c.sentApp.RelocateResponse(raw, err)

@@ -20,7 +20,7 @@ func (c *control) warnOfKeptSecrets(ctx context.Context, node string) {
 			"run supervisorctl rotate-authority, and replace the certificates of your own that it names")
 	}
 	switch {
-	case err != nil, len(directory.Holders)+len(directory.RevokedHolders) == 0: // Earlier releases name no holders.
+	case err != nil, len(directory.Holders)+len(directory.RevokedHolders) == 0: // The holders are unknown.
 		warn("may have the key of the authority, ca.key: if so, run supervisorctl rotate-authority")
 	case len(directory.RevokedHolders) == 0, !slices.Contains(directory.RevokedHolders, c.nickOf(ctx, node)):
 	case len(directory.Holders) == 0:

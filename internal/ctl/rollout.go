@@ -15,9 +15,6 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// maxSoakSeconds is the largest value of --soak that the daemon accepts.
-const maxSoakSeconds = 24 * 60 * 60
-
 var planFlag = flag{
 	long:        "plan",
 	kind:        rpc.Boolean,
@@ -75,8 +72,8 @@ func (in *invocation) validateRolloutFlags() *usageError {
 	switch {
 	case in.flagValues["parallel"] == 0:
 		return in.usageErrorf("--parallel must be at least 1")
-	case soak > maxSoakSeconds:
-		return in.usageErrorf("--soak must be between 0 and %d seconds", maxSoakSeconds)
+	case soak > ops.MaxSoakSeconds:
+		return in.usageErrorf("--soak must be between 0 and %d seconds", ops.MaxSoakSeconds)
 	}
 	return nil
 }
@@ -133,7 +130,7 @@ func (c *control) showRollout(ctx context.Context, r ops.Rollout, o showOptions)
 		control:     c,
 		subject:     o.subject,
 		display:     c.newRolloutDisplay(timerStart),
-		wantsOutput: isRelease && r.Serial > 0,
+		wantsOutput: isRelease && r.Serial > 0 || r.Migrator != "",
 	}
 	var addresses []string
 	state, err := f.follow(ctx, r, o.shown)
@@ -153,7 +150,7 @@ func (c *control) showRollout(ctx context.Context, r ops.Rollout, o showOptions)
 		addresses = c.awaitAddresses(ctx, name, timerStart)
 	}
 	c.printDuration(o, f.times)
-	c.adviseOnFailedRollout(f.cause)
+	c.adviseOnFailedRollout(f.failure)
 	for _, line := range addresses {
 		c.printLines(line)
 	}

@@ -46,7 +46,7 @@ type terminalDisplay struct {
 }
 
 func (d *terminalDisplay) update(r ops.Rollout, lines []string, isLast bool) {
-	progress := rolloutview.Progress{Phase: r.Phase, NewLines: lines, Notes: r.Notes, Cause: r.Cause}
+	progress := rolloutview.Progress{Phase: r.Phase, NewLines: lines, Notes: r.Notes}
 	for _, node := range r.Progress {
 		progress.Nodes = append(progress.Nodes, rolloutview.Node{Name: node.Node, State: node.State})
 	}

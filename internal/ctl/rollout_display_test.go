@@ -28,7 +28,9 @@ func heldRolloutServer(t *testing.T) (url string, end chan struct{}) {
 			case <-r.Context().Done():
 			}
 			io.WriteString(w, `{"output": [{"node": "n1", "text": "migrated"}], "rollout": {"state": "done",
-				"lines": ["begun", "n3: good", "ended"], "progress": [{"node": "n3", "state": "healthy"}]}}`)
+				"lines": ["begun", "n3: good", "ended"],
+				"notes": [{"node": "n3", "text": "good", "kind": "state", "display": "healthy"}],
+				"progress": [{"node": "n3", "state": "healthy"}]}}`)
 		}
 	}), end
 }

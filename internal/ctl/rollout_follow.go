@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
@@ -39,8 +40,8 @@ type follower struct {
 	times *ops.RolloutTimes
 	// isWithdrawn is true once the daemon has reported a rollback.
 	isWithdrawn bool
-	// cause says why the roll-out has failed. It is empty if nothing has failed.
-	cause string
+	// failure says why the roll-out has failed, or is nil.
+	failure *progress.Failure
 }
 
 // commonOutput holds the lines with which the output of all nodes begins, so that a terminal shows them once.
@@ -87,7 +88,7 @@ func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (s
 		f.shown[line] = true
 	}
 	lines := r.Lines
-	state, f.isWithdrawn, f.cause = r.State, r.Withdrawn, r.Cause
+	state, f.isWithdrawn, f.failure = r.State, r.Withdrawn, r.Failure
 	// Command output must follow the first progress line, so the loop below polls even if the roll-out has
 	// ended.
 	if f.wantsOutput {
@@ -106,7 +107,7 @@ func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (s
 		for _, line := range output {
 			f.printf("%s | %s", console.Sanitize(line.Node), console.Sanitize(line.Text))
 		}
-		state, f.isWithdrawn, f.cause = r.State, r.Withdrawn, r.Cause
+		state, f.isWithdrawn, f.failure = r.State, r.Withdrawn, r.Failure
 		f.display.update(r, f.takeNewLines(r.Lines), state != "running")
 	}
 	return state, nil
@@ -157,17 +158,12 @@ func (f *follower) poll(ctx context.Context) (r ops.Rollout, output []ops.Output
 	if f.wantsOutput {
 		withCursor := append(options, rpc.Member{Name: "cursor", Value: f.cursor})
 		result, err := fetch[ops.RolloutOutput](ctx, f.control, "ops.rollout_output", withCursor)
-		if err == nil {
-			f.cursor = result.Cursor
-			f.times = result.Times
-			return result.Rollout, result.Output, nil
-		}
-		// An earlier release lacks ops.rollout_output. It responds with Forbidden if the user may access only
-		// some programs.
-		if !isFault(err, rpc.UnknownMethod) && !isFault(err, rpc.Forbidden) {
+		if err != nil {
 			return ops.Rollout{}, nil, err
 		}
-		f.wantsOutput = false
+		f.cursor = result.Cursor
+		f.times = result.Times
+		return result.Rollout, result.Output, nil
 	}
 	r, err = fetch[ops.Rollout](ctx, f.control, "ops.rollout", options)
 	return r, nil, err

@@ -119,6 +119,9 @@ func explainFailover(err error) (status int, text string) {
 }
 
 func (c *control) dispatchToCluster(ctx context.Context, in *invocation) error {
+	if in.awaitsServer {
+		return c.dispatchToNodes(ctx, in)
+	}
 	nodes, err := c.cluster().Connect(ctx)
 	if err != nil {
 		return err

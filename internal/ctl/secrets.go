@@ -77,6 +77,9 @@ func manageSecrets(ctx context.Context, c *control, in *invocation) error {
 // ownCertificateSecret is the secret that the ingress gets in place of the programs.
 const ownCertificateSecret = "SUPVISORS_CERTIFICATE"
 
+// noSecretReceiver says that no program gets a secret that was just stored.
+const noSecretReceiver = "no app of this name is deployed yet, and no set has such a group"
+
 // checkSecretConnection reports whether a command may read and send values. If not, it prints or
 // returns the reason.
 func (c *control) checkSecretConnection(ctx context.Context, in *invocation) (bool, error) {
@@ -118,7 +121,7 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	switch {
 	case !change.IsDeployed:
 		c.sawUnknownName = true
-		effect = "no app of this name is deployed yet"
+		effect = noSecretReceiver
 	case len(change.Covered) > 0:
 		effect = "the nodes serve it for " + console.Sanitize(strings.Join(change.Covered, ", "))
 	case name == ownCertificateSecret:
@@ -129,6 +132,9 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	c.notef("stored %s", describeLength(value)) // Scripts compare the standard output.
 	for _, note := range notes {
 		c.notef("%s", note)
+	}
+	for _, warning := range change.Warnings {
+		c.notef("warning: %s", warning)
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	utf "golang.org/x/text/encoding/unicode"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 const (
@@ -62,23 +62,17 @@ func parseSecret(input string) (value string, notes []string, err error) {
 
 // decodeSecret converts text with a byte-order mark to UTF-8 without one.
 func decodeSecret(input string) (text string, notes []string, err error) {
-	const byteOrderMark = "\ufeff"
+	text, err = textfile.Decode("", input)
 	switch {
-	case strings.HasPrefix(input, "\xff\xfe"), strings.HasPrefix(input, "\xfe\xff"):
-		input, err = utf.UTF16(utf.LittleEndian, utf.ExpectBOM).NewDecoder().String(input)
-		if err != nil || strings.ContainsRune(input, utf8.RuneError) {
-			return "", nil, errors.New("the value begins as UTF-16, but is damaged: save it as UTF-8")
-		}
-		notes = []string{"note: converted the value from UTF-16 to UTF-8"}
-	case strings.HasPrefix(input, byteOrderMark):
-		input = strings.TrimLeft(input, byteOrderMark)
-		notes = []string{"note: removed a byte-order mark"}
-	}
-	if strings.Contains(input, "\x00") {
+	case errors.Is(err, textfile.ErrDamaged):
+		return "", nil, errors.New("the value begins as UTF-16, but is damaged: save it as UTF-8")
+	case err != nil:
 		return "", nil, errors.New("the value has a NUL byte, which no variable can hold: " +
 			"save text as UTF-8, and encode binary data in base64")
+	case text != input:
+		notes = []string{"note: removed a byte-order mark, and converted any UTF-16 to UTF-8"}
 	}
-	return input, notes, nil
+	return strings.TrimLeft(text, "\ufeff"), notes, nil // A pipe in PowerShell can add a second mark.
 }
 
 // describeLikelyMistake describes a property of a value that users seldom intend, or returns "".

@@ -11,9 +11,10 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/secret"
 )
 
-// runShell runs the interactive shell. It first runs "status", and then the user's commands until "quit",
-// Ctrl-C or the end of the input.
+// runShell runs the interactive shell. It first runs "status", and then the user's commands until "quit", the
+// end of the input, or Ctrl-C outside a command that follows.
 func (c *control) runShell(ctx context.Context) {
+	c.isInShell = true
 	c.console.SetCompleter(c.complete)
 	if c.historyFile != "" {
 		c.console.LoadHistory(c.historyFile)

@@ -30,6 +30,8 @@ type statusReport struct {
 	showsManagedOnce bool
 	// managed has the names of the managed processes that the report shows where they run.
 	managed map[string]bool
+	// pausedJobs caches the results of fetchPausedJobs by node.
+	pausedJobs map[string]map[string]bool
 }
 
 // status shows the processes of one daemon. With -o, it covers all nodes that --nodes selects.
@@ -58,9 +60,9 @@ func status(ctx context.Context, c *control, in *invocation) error {
 	}
 	err = s.show(ctx, func(ctx context.Context) ([]statusRow, error) { return s.fetchMeasured(ctx, options) })
 	if isFault(err, rpc.UnknownMethod) { // Supervisor's client has no -o.
-		return c.reportNative("status -o", nil, err)
+		return c.reportNative(ctx, "status -o", nil, err)
 	}
-	return c.reportBadArgument(err)
+	return c.reportBadArgument(ctx, err)
 }
 
 // clusterStatus shows the processes of some nodes as one list. isComplete is false if a node does not respond.
@@ -150,7 +152,7 @@ func (s *statusReport) selectInOrderOfRows(all []statusRow) []statusRow {
 // printLines prints a line for each row. The reasons that the cluster has for the states follow as hints.
 func (s *statusReport) printLines(ctx context.Context, rows []statusRow) {
 	if !s.showReplicaRows(ctx, rows) {
-		s.printSupervisorLines(rows)
+		s.printSupervisorLines(ctx, rows)
 	}
 	if slices.ContainsFunc(rows, statusRow.isStopped) {
 		reasons := s.c.fetchReasons(ctx)
@@ -163,7 +165,7 @@ func (s *statusReport) printLines(ctx context.Context, rows []statusRow) {
 	}
 }
 
-func (s *statusReport) printSupervisorLines(rows []statusRow) {
+func (s *statusReport) printSupervisorLines(ctx context.Context, rows []statusRow) {
 	width := 30
 	for _, r := range rows {
 		width = max(width, utf8.RuneCountInString(console.Sanitize(r.namespec())))
@@ -171,6 +173,9 @@ func (s *statusReport) printSupervisorLines(rows []statusRow) {
 	lines := make([]string, len(rows))
 	for i, r := range rows {
 		description := s.describe(r)
+		if s.isPausedJob(ctx, r) {
+			description = "paused, " + description
+		}
 		lines[i] = pad(console.Sanitize(r.namespec()), width+3) + pad(r.StateName, 10) + console.SanitizeLines(description)
 	}
 	// All lines are printed with one write, because there may be thousands.

@@ -32,7 +32,7 @@ func showAllNodes(ctx context.Context, c *control, in *invocation) error {
 }
 
 // fetchKnownManaged returns the managed processes that the report shows where they run, as the server knows them. It
-// returns nil for Supervisor and for releases up to 0.5, which answer with an error.
+// returns nil for Supervisor, which answers with an error.
 func (s *statusReport) fetchKnownManaged(ctx context.Context) []statusRow {
 	if !s.showsManagedOnce && len(s.c.named) == 0 {
 		return nil

@@ -12,9 +12,9 @@ import (
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/lib/cmdline"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -108,7 +108,7 @@ func (c *control) adviseOnWholeGroup(in *invocation, word string, known validNam
 		spelling = spec.Group
 	}
 	c.adviseOnScreen("%s: %s refuses this form, as in Supervisor; write: %[2]s %s",
-		word, in.name, console.QuoteWord(spelling))
+		word, in.name, shellword.Quote(spelling))
 	return true
 }
 

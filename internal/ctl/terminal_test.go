@@ -287,6 +287,22 @@ func TestTerminal(t *testing.T) {
 	again.expectExit(0)
 }
 
+func TestCtrlCInFollowedLogsReturnsToPrompt(t *testing.T) {
+	replies := liveReplies()
+	replies["GET /ops/logs"] = `{"name": "cat", "text": "a followed line"}` + "\n..."
+	s := startTerminal(t, "xterm", "-s", newFake(t, replies).url)
+	s.expect("supervisor> ")
+	s.send("logs -f\r")
+	s.expect("a followed line")
+	s.send("\x03")
+	s.expect("supervisor> ")
+	s.send("pid\r")
+	s.expect("4242")
+	s.expect("supervisor> ")
+	s.send("\x04")
+	s.expectExit(0)
+}
+
 // TestTerminalLogin checks that the terminal does not echo a password.
 func TestTerminalLogin(t *testing.T) {
 	server := newFake(t, map[string]any{

@@ -24,7 +24,7 @@ func runTop(ctx context.Context, c *control, in *invocation) error {
 	backend := topBackend{ctx: ctx, control: c, nodes: cmp.Or(in.text("nodes"), "all")}
 	list, err := backend.List()
 	if err != nil {
-		return c.reportBadArgument(err)
+		return c.reportBadArgument(ctx, err)
 	}
 	if c.console.IsFullTerminal() {
 		return top.Run(ctx, backend, list)

@@ -70,14 +70,14 @@ func splitRuns(text string) []string {
 // probes lists the methods that the client tries with any arguments, and that Supervisor lacks.
 var probes = []string{
 	"ops.replicas", "ops.start", "ops.stop", "ops.restart", "ops.progress", "ops.apps", "ops.why",
-	"ops.getSequenceResult", "ops.unsaved",
+	"ops.getSequenceResult", "ops.unsaved", "ops.start_application",
 }
 
 // unrecorded lists the calls that transcripts omit: the version checks, and the methods that the original
 // servers lack.
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
 	`ops.updateGroup ["changed"]`, `ops.updateGroup ["gone"]`, `ops.updateGroup ["stuck"]`,
-	"ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []",
+	"ops.info []", "ops.locate []", "ops.getJobs []", "ops.plan [[{loaded true}]]", "supvisors.get_process_reasons []",
 	"supvisors.get_instance_reasons []", "ops.doctor [[{merged true}]]", "ops.fleet []"}
 
 // transcribe runs the command from a line of a transcript, and returns the result in the format of a
@@ -97,7 +97,7 @@ func transcribe(t *testing.T, server *fake, line string) string {
 	}
 	fmt.Fprintf(&b, "(exit %d)\n", r.exit)
 	for _, call := range server.takeCalls() {
-		isProbe := slices.Contains(probes, strings.Fields(call)[0]) || strings.HasSuffix(call, `"ops.unsaved", []]`)
+		isProbe := slices.Contains(probes, strings.Fields(call)[0]) || strings.Contains(call, `"ops.unsaved", []`)
 		if !slices.Contains(unrecorded, call) && !isProbe {
 			fmt.Fprintf(&b, "(%s)\n", call)
 		}

@@ -3,10 +3,12 @@ package ctl
 import (
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -21,8 +23,8 @@ const (
 	upgradeTimeout = 30 * time.Second
 	// retryInterval is the pause between two requests to a daemon that is being upgraded.
 	retryInterval = 100 * time.Millisecond
-	// exitTryLater (EX_TEMPFAIL) signals to the install scripts of the packages that a restart would interrupt
-	// a migration.
+	// exitTryLater (EX_TEMPFAIL) tells the install scripts of the packages not to restart the daemon instead. A restart
+	// would interrupt a migration, or start this release beside an older one.
 	exitTryLater = 75
 )
 
@@ -33,6 +35,10 @@ func upgrade(ctx context.Context, c *control, in *invocation) (err error) {
 		if err != nil {
 			return err
 		}
+	}
+	if refusal := c.checkReleases(ctx, in.text("nodes") == ""); refusal != "" {
+		c.fail(exitTryLater, "upgrade: ERROR (%s)", refusal)
+		return nil
 	}
 	if nodes := in.text("nodes"); nodes != "" {
 		return c.upgradeNodes(ctx, nodes, path)
@@ -99,6 +105,27 @@ func pause(ctx context.Context) { wakeup.Sleep(ctx, retryInterval) }
 func isUpgrading(err error) bool {
 	status, ok := errors.AsType[*rpc.StatusError](err)
 	return ok && status.Code == http.StatusServiceUnavailable
+}
+
+// errUpgraded replaces the error for a connection that an upgrade has closed.
+const errUpgraded = ops.ReportedError("an upgrade of the daemon has interrupted the command: " +
+	"check the result, and repeat the command if necessary")
+
+// blameUpgrade returns errUpgraded if err is a lost connection, and the daemon has replaced its binary since a command
+// began. Otherwise it returns err.
+func (c *control) blameUpgrade(ctx context.Context, began time.Time, err error) error {
+	isDisconnect := func(cause error) bool { return errors.Is(err, cause) }
+	causes := []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE, winsockReset}
+	if err == io.EOF || !slices.ContainsFunc(causes, isDisconnect) { // A bare EOF is the end of the user's input.
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, upgradeTimeout)
+	defer cancel()
+	var image ops.ImageInfo
+	if c.callOnce(ctx, "ops.info", &image) != nil || image.Upgrades == 0 || image.Since < float64(began.Unix()) {
+		return err
+	}
+	return errUpgraded
 }
 
 // transitions describes the RPC methods that start or stop processes and wait for the result. For each method,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
@@ -41,6 +42,7 @@ func (c *control) describeApps(ctx context.Context, list []ops.App, programs ope
 	var nodes []string
 	apps := make([]view.App, len(list))
 	usage := map[string]map[view.Place]ops.ProcessStatus{}
+	pausedJobs := sync.OnceValue(func() map[string]bool { return c.fetchPausedJobs(ctx, "") })
 	for i, app := range list {
 		usage[app.Name] = map[view.Place]ops.ProcessStatus{}
 		apps[i] = view.App{App: app, IsJob: map[string]bool{}, IsUneven: map[string]bool{}, Usage: usage[app.Name]}
@@ -51,7 +53,8 @@ func (c *control) describeApps(ctx context.Context, list []ops.App, programs ope
 		}
 		for _, p := range app.Programs {
 			if p.IsManaged {
-				apps[i].IsJob[p.Name] = p.NextRun != 0
+				isPaused := p.Health == "stopped" && pausedJobs()[shortName(app.Name, p.Name)]
+				apps[i].IsJob[p.Name] = p.NextRun != 0 || isPaused
 			}
 			for _, r := range p.Replicas {
 				if r.PID != 0 && !slices.Contains(nodes, r.Node) && !slices.Contains(app.Unknown, r.Node) {
@@ -108,7 +111,9 @@ func (s *statusReport) showReplicaRows(ctx context.Context, rows []statusRow) bo
 	var table [][]string
 	for _, r := range rows {
 		state, description := r.StateName, s.describe(r)
-		if r.isStopped() && r.isIdleJob(programs) {
+		if s.isPausedJob(ctx, r) {
+			state = "paused"
+		} else if r.isStopped() && r.isIdleJob(programs) {
 			state = "scheduled"
 			// The next run of a job with one replica need not be on the node that lists the job.
 			if jobs, _ := programs.Find(r.namespec()); !jobs[0].Program.IsOnAllNodes {

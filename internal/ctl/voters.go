@@ -10,7 +10,7 @@ import (
 func confirmVoters(ctx context.Context, c *control, in *invocation) error {
 	confirmed, err := c.requireConfirmation(ctx, in,
 		"If earlier voters are unreachable but still running, "+
-			"processes under QUORUM will run twice.\nConfirm the voters of the configuration y/N? ")
+			"exclusive processes will run twice.\nConfirm the voters of the configuration y/N? ")
 	if err != nil || !confirmed {
 		return err
 	}

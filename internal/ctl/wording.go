@@ -101,12 +101,15 @@ func (w errorWording) find(err error) message {
 	return cmp.Or(w[fault.Code], w[otherFault])
 }
 
-// reportNative prints the error of a native command, and sets the exit status. A daemon that is down and a server that
-// lacks the command read the same in every wording, including nil. It returns the errors that all families of commands
-// treat alike: Ctrl-C, a missing login, and those for which w has no message.
-func (c *control) reportNative(name string, w errorWording, err error) error {
+// reportNative prints the error of a native command, and sets the exit status. A daemon that is down or too old, and a
+// server that lacks the command, read the same in every wording, including nil. It returns the errors that all families
+// of commands treat alike: Ctrl-C, a missing login, and those for which w has no message.
+func (c *control) reportNative(ctx context.Context, name string, w errorWording, err error) error {
 	if err == nil || isUnauthorized(err) || errors.Is(err, context.Canceled) {
 		return err
+	}
+	if c.reportOldDaemon(ctx, err) {
+		return nil
 	}
 	m, reason := w.find(err), errorReason(err)
 	failoverStatus, failoverText := explainFailover(err)

@@ -34,6 +34,7 @@ var nativeCalls = map[int][]string{
 func TestNativeCallsAreComplete(t *testing.T) {
 	// These commands never use the server that -s names, or only on behalf of other commands.
 	covered := []string{"completion", "context", "dashboard", "init", "login", "logout", "mcp", "passwd"}
+	covered = append(covered, "wait") // It outlasts a daemon that is down; see TestWait.
 	for _, lines := range nativeCalls {
 		for _, line := range lines {
 			covered = append(covered, strings.Fields(line)[0])

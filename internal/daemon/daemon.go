@@ -192,6 +192,7 @@ func (p *daemonProcess) runSessions(cfg *config.Config) error {
 		err = p.prepare(cfg)
 	}
 	for err == nil && cfg != nil {
+		reserveThreads()
 		cfg, err = p.runSession(cfg)
 		switch {
 		case err != nil && len(p.fallbackConfigs) > 0:

@@ -27,7 +27,7 @@ func (s *Spec) StopRules() StopRules {
 		AsGroup:     s.StopAsGroup,
 		KillAsGroup: s.KillAsGroup,
 		KillTree:    s.KillTree,
-		StopsTree:   s.AppDefaults.StopsTree,
+		StopsTree:   s.TreeRule() == TreeEndsAlways,
 		PreStop:     s.Hooks[PreStop],
 		Command:     s.Hooks[StopCommand],
 		HookTimeout: s.HookTimeout,
@@ -42,7 +42,7 @@ func (r StopRules) With(spec *Spec) *Spec {
 	s.StopAsGroup = r.AsGroup
 	s.KillAsGroup = r.KillAsGroup
 	s.KillTree = r.KillTree
-	s.AppDefaults.StopsTree = s.AppDefaults.StopsTree || r.StopsTree // Earlier releases did not record it.
+	s.AppDefaults.StopsTree = s.AppDefaults.StopsTree || r.StopsTree // The records of earlier releases lack it.
 	s.Hooks[PreStop], s.Hooks[StopCommand], s.HookTimeout = r.PreStop, r.Command, r.HookTimeout
 	return &s
 }

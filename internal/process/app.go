@@ -24,6 +24,9 @@ type App struct {
 	// SectionSum is set only for a program with restart_on_deploy=false. It is a hash of the program's configuration
 	// that does not depend on the version.
 	SectionSum string `json:"section_sum,omitempty"`
+	// Withheld names the variables of the daemon's environment that the version does not inherit. It is neither hashed
+	// nor compared, so it takes effect when a process starts for another reason.
+	Withheld []string `json:"withheld,omitempty"`
 }
 
 // Path returns the path of the app. Folder is the subfolder releases/N of this path.
@@ -31,6 +34,15 @@ func (a App) Path() string { return filepath.Dir(filepath.Dir(a.Folder)) }
 
 // IsInApp reports whether the process belongs to an app.
 func (s *Spec) IsInApp() bool { return s.App.Name != "" }
+
+// SecretsName returns the name under which the cluster stores the secrets for the process. It is the name of the group,
+// except for the event listeners of an app.
+func (s *Spec) SecretsName() string {
+	if s.IsInApp() {
+		return s.App.Name
+	}
+	return s.Group
+}
 
 // QualifiedProgram returns a name of the program that is unique on a node: APP:PROGRAM in an app, and otherwise the
 // name of the section.

@@ -36,9 +36,11 @@ func (m *Machine) RestoreNextSpec(spec *Spec, now time.Time) {
 }
 
 func (m *Machine) useSchedule(spec *Spec, now time.Time) {
+	if !m.NextRunSpec().hasSameTimes(spec.Job) {
+		m.setPlan(spec.Job)
+	}
 	m.deployed = spec
 	m.deployedAt = now
-	m.plan = spec.parseSchedule()
 }
 
 // followDeploy applies the schedule of a job's new version. The part of an interval that has passed still counts.
@@ -92,7 +94,7 @@ func (s *step) skipPausedRuns() {
 	if s.isAwaitingTurn() {
 		s.setMissing("", "", "")
 		s.m.BlockedBy = ""
-		s.cause = Cause{Why: PausedReason, Kind: caller.ReasonOther}
+		s.cause = Cause{Why: s.spec.PausedReason(), Kind: caller.ReasonOther}
 		_ = cancelStart(s) // No caller waits for the result.
 	}
 	due := s.m.NextRun
@@ -100,9 +102,9 @@ func (s *step) skipPausedRuns() {
 		return
 	}
 	s.m.NextRun = s.runAfter(due)
-	s.log(slog.LevelInfo, "a run of '%s' is skipped: %s", s.spec.Name, PausedReason)
+	s.log(slog.LevelInfo, "a run of '%s' is skipped: %s", s.spec.Name, s.spec.PausedReason())
 	if s.ownership.RunsOn == "" && !s.NextRunSpec().CatchUp {
-		s.omitRuns(RunSkipped, PausedReason, due, s.latestDue(due).Unix())
+		s.omitRuns(RunSkipped, s.spec.PausedReason(), due, s.latestDue(due).Unix())
 	}
 	switch {
 	case !s.NextRunSpec().CatchUp:
@@ -114,7 +116,12 @@ func (s *step) skipPausedRuns() {
 }
 
 // PausedReason says why a job does not run while Ownership.Paused is set.
-const PausedReason = "this node does not have the job in the app's current version, or the app's data is moving"
+func (s *Spec) PausedReason() string {
+	if !s.IsInApp() {
+		return "the other nodes manage the job, and this node has no valid rules"
+	}
+	return "this node does not have the job in the app's current version, or the app's data is moving"
+}
 
 // PlannedRun returns the time of the next run, even if the job is paused.
 func (i *Info) PlannedRun() time.Time {
@@ -135,6 +142,7 @@ func (m *Machine) Inherit(former *FormerJob) {
 	info := &former.Info
 	if m.spec.hasSameTimes(former.Options) {
 		m.inheritedRun = info.PlannedRun()
+		m.assumeRunsBefore(m.inheritedRun)
 	}
 	m.m.LastRun = info.LastRun
 	m.AdoptOutcome(info.Outcome)

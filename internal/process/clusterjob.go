@@ -3,6 +3,8 @@ package process
 import (
 	"log/slog"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
 // A scheduled job with the QUORUM partition policy belongs to the whole cluster. Every node follows the
@@ -15,11 +17,10 @@ type ClusterJob struct {
 	LastDue int64
 	// Stopped is true if a user has stopped the job, on any node.
 	Stopped bool
-	// IsStoppedByAll is true if "stop all" on this node has stopped the job, and no user has since started it or
-	// stopped it by name.
-	IsStoppedByAll bool
 	// Request identifies the user's last stop or start. It is 0 if there was none.
 	Request int64
+	// Zone is the time zone of the node that first scheduled the job. It is zero until one has.
+	Zone schedule.HostZone
 
 	// LastBegun is like LastDue, but includes another node's unfinished run, and a run recorded with a wrong clock.
 	LastBegun int64
@@ -28,6 +29,8 @@ type ClusterJob struct {
 	// Token is the latest fencing token of the job.
 	Token   int64
 	Outcome Outcome
+	// LastSuccess is when the last successful run ended on any node, in Unix seconds, or 0.
+	LastSuccess int64
 	// LostNodes holds the nicks of the nodes that are down.
 	LostNodes NameList
 	// IsCurrent is true if this node knows what a majority knows. LacksMajority is true if it has had no majority for
@@ -40,6 +43,12 @@ func (s *step) followClusterJob() {
 	job, followed := s.ownership.Job, s.followedJob
 	s.followedJob = job
 	s.AdoptOutcome(job.Outcome)
+	if job.LastBegun != 0 && job.LastBegun != followed.LastBegun {
+		s.recordDueRun(job.LastBegun)
+		if followed.LastBegun == 0 {
+			s.assumeRunsBefore(time.Unix(job.LastBegun, 0))
+		}
+	}
 	switch {
 	case s.plan == nil:
 	case s.spec.Replica != nil: // The Master begins and ends the schedule of a replica.

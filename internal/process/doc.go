@@ -16,5 +16,4 @@
 //   - adopted.go, unwatched.go: children that outlived a killed daemon
 //   - spec.go, lifecycle.go, job.go, log.go, resources.go, protection.go: the configuration
 //   - info.go, description.go, state.go: the status that clients see
-//   - legacy.go: compatibility with state that earlier releases saved
 package process

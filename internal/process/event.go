@@ -40,6 +40,8 @@ type (
 		For  Cause
 		// KeepSchedule limits the stop of a job to its current run.
 		KeepSchedule bool
+		// PrecedesStart is true if the stop is the first half of a restart.
+		PrecedesStart bool
 	}
 	// DoRestart stops the process and starts it again, for the reason in Why. It is ignored if there is no
 	// child.
@@ -67,8 +69,11 @@ type (
 		At  time.Time
 	}
 	// ChildNotSpawned is the response to the Spawn effect if the spawn failed. Reason uses Supervisor's
-	// wording.
-	ChildNotSpawned struct{ Reason string }
+	// wording. An empty Kind means SpawnErrOther.
+	ChildNotSpawned struct {
+		Reason string
+		Kind   SpawnErrKind
+	}
 	// ChildExited reports that the child process has exited and was reaped.
 	ChildExited struct {
 		Status syscall.WaitStatus
@@ -111,7 +116,11 @@ type (
 		Err  string
 	}
 	// ReadyChecked reports the result of the ready check. Err is empty if the process is ready.
-	ReadyChecked struct{ Err string }
+	ReadyChecked struct {
+		Err string
+		// IsSkipped is true if Err says why the daemon could not perform the check.
+		IsSkipped bool
+	}
 	// PageAwaited reports that the ready check has passed, but keeps the process STARTING until PageChecked.
 	PageAwaited struct{}
 	// PageChecked ends the wait for the page of a replica. The start fails unless Err is empty. For a RUNNING replica,

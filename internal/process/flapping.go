@@ -1,6 +1,10 @@
 package process
 
-import "time"
+import (
+	"time"
+
+	"github.com/supvisors/supvisors/internal/lib/caller"
+)
 
 // A process is flapping if it was restarted automatically flappingRestarts times within flappingPeriod.
 const (
@@ -19,27 +23,43 @@ const (
 // or a stop that the daemon initiated, for example because of memory_restart.
 type Restarts struct {
 	Count int `json:"count"`
-	// Repairs counts the restarts that did not follow an expected exit. Releases up to 0.5 leave it at 0.
+	// Repairs counts the restarts that did not follow an expected exit.
 	Repairs int `json:"repairs,omitempty"`
 	// Latest holds the times of the most recent restarts, oldest first. Unused entries are zero.
 	Latest [flappingRestarts]time.Time `json:"latest"`
 }
 
 // recordRestart records an automatic restart, before the process leaves its previous state.
-//
-// In an app, the retry of a failed start does not count towards flapping. The replica is reported as missing for as
-// long as its starts fail, and one outage of its database would otherwise look like a crash loop after the recovery.
-func (s *step) recordRestart() {
+func (s *step) recordRestart(isByCluster bool) {
 	r := &s.m.Restarts
 	r.Count++
 	if s.m.State != Exited || !s.m.Expected {
 		r.Repairs++
 	}
-	if s.spec.IsInApp() && (s.m.State == Backoff || s.m.State == Fatal) {
-		return
+	if s.countsAsFlapping(isByCluster) {
+		copy(r.Latest[:], r.Latest[1:])
+		r.Latest[flappingRestarts-1] = s.now
 	}
-	copy(r.Latest[:], r.Latest[1:])
-	r.Latest[flappingRestarts-1] = s.now
+}
+
+// countsAsFlapping reports whether an automatic restart counts towards flapping.
+//
+// The cluster also restarts sound processes, with their application or after the loss of a node. Its restart counts only
+// if the last run has failed, or was stopped by a check or a limit.
+//
+// In an app, the retry of a failed start does not count. The replica is reported as missing for as long as its starts
+// fail, and one outage of its database would otherwise look like a crash loop after the recovery.
+func (s *step) countsAsFlapping(isByCluster bool) bool {
+	switch s.m.State {
+	case Backoff, Fatal:
+		return !s.spec.IsInApp()
+	case Exited:
+		return !isByCluster || !s.m.Expected
+	case Stopped:
+		reason := s.m.Cause.Kind
+		return !isByCluster || reason == caller.ReasonNotAlive || reason.IsAutomaticRestart()
+	}
+	return true
 }
 
 // FlappingUntil returns the time at which a process with the given automatic restarts, oldest first, stops counting as
@@ -62,6 +82,17 @@ func FlappingUntil(restarts []time.Time, isInApp bool) time.Time {
 		recovery = max(recovery, recoveryFactor*at.Sub(latest[i]))
 	}
 	return earlier(until, newest.Add(recovery))
+}
+
+// LoopSpan returns the time that the last restarts of a flapping process took together, given its start and the result
+// of FlappingUntil. A run that lasts longer has outlived each run between them. For a replica of an app, the result is
+// the time until it has recovered, if that is shorter.
+func LoopSpan(start, flappingUntil time.Time) time.Duration {
+	remaining := flappingUntil.Sub(start)
+	if remaining <= 0 {
+		return 0
+	}
+	return min(flappingPeriod-remaining, remaining)
 }
 
 // LatestRestarts returns the end of a list of restarts, as far as FlappingUntil needs it.

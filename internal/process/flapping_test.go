@@ -120,6 +120,43 @@ func TestFlappingRepairs(t *testing.T) {
 	s.expect("somebody starts it", 0, false)
 }
 
+func TestRestartsWithApplicationDoNotFlap(t *testing.T) {
+	repair := caller.Caller{API: caller.Repair}
+	for name, end := range map[string][]any{
+		"the strategy stops it": {DoStop{For: Cause{By: repair, Kind: caller.ReasonCluster}}, exit(0)},
+		"a user stops it":       {DoStop{For: Cause{By: caller.Caller{User: "ann"}}}, exit(0)},
+		"it finishes":           {exit(0)},
+	} {
+		s := newStage(t, func(s *Spec) { s.Autorestart = RestartNever })
+		s.play(DoStart{}, ChildSpawned{12}, time.Second, TimerFired{})
+		for range flappingRestarts {
+			s.play(end...)
+			s.play(DoStart{For: Cause{By: repair}}, ChildSpawned{12}, time.Second, TimerFired{})
+		}
+		s.expect(name, flappingRestarts, false)
+	}
+}
+
+func TestStopAfterFailure(t *testing.T) {
+	user := Cause{By: caller.Caller{User: "ann"}}
+	for name, test := range map[string]struct {
+		events []any
+		want   bool
+	}{
+		"a user stops it":        {events: []any{DoStop{For: user}}, want: true},
+		"the daemon stops it":    {events: []any{DoStop{For: Cause{Kind: caller.ReasonDaemonEnds}}}},
+		"its restart is refused": {events: []any{DoStop{For: user, PrecedesStart: true}}},
+		"it fails again":         {events: []any{DoStop{For: user}, DoStart{}, ChildSpawned{12}, exit(1)}},
+	} {
+		s := newStage(t, func(s *Spec) { s.Autorestart = RestartNever })
+		s.play(DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}, exit(1))
+		s.play(test.events...)
+		if got := s.m.Info().IsStoppedAfterFailure; got != test.want {
+			t.Errorf("if %s, IsStoppedAfterFailure = %v, want %v", name, got, test.want)
+		}
+	}
+}
+
 // TestAutomaticRestartsFlap checks that restarts initiated by the daemon count towards flapping, but not
 // towards restart_limit.
 func TestAutomaticRestartsFlap(t *testing.T) {

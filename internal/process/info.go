@@ -48,11 +48,14 @@ type Info struct {
 	// IsDiscarded is true if the process is STOPPING or STOPPED because its child had outlived a killed daemon, and this
 	// daemon has not started the process since.
 	IsDiscarded bool
-	// FatalRetries counts the automatic starts of an app's replica since it became FATAL. It returns to 0 when the
+	// FatalRetries counts the automatic starts of a replica since it became FATAL. It returns to 0 when the
 	// replica is RUNNING, or is started on request.
 	FatalRetries int
 	// StaysDown is true if a replica is EXITED or FATAL, and no restart or retry is planned, as after a stop request.
 	StaysDown bool
+	// IsStoppedAfterFailure is true if a user has stopped the process while it was FATAL or had exited unexpectedly. It
+	// keeps that state until its next start, as in Supervisor, but nothing is wrong with it.
+	IsStoppedAfterFailure bool
 
 	// ShellStatus is how a shell would report the end of the last child: its exit code, or 128 plus the number of the
 	// signal. It is 0 if no child has ended.
@@ -100,6 +103,9 @@ type Info struct {
 
 	// StdoutLog and StderrLog are the paths of the log files. They are empty if there is no file.
 	StdoutLog, StderrLog string
+	// WatchesMemoryMax is true if memory_max acts as memory_restart, because the latest run was started without a cgroup
+	// for it.
+	WatchesMemoryMax bool
 	// ExtraArgs holds command-line arguments added by calls such as supvisors.start_args.
 	ExtraArgs string
 	// Disabled is true if Supvisors' disable command forbids starting the process.
@@ -112,6 +118,11 @@ type Cause struct {
 	By   caller.Caller     `json:"by,omitzero"`
 	Why  string            `json:"why,omitempty"`  // Why is empty for a plain start or stop request.
 	Kind caller.ReasonKind `json:"kind,omitempty"` // Kind classifies Why.
+}
+
+// IsUserRequest reports whether a client has asked for the change, and neither a roll-out nor the cluster.
+func (c Cause) IsUserRequest() bool {
+	return c.Kind == "" && c.By != (caller.Caller{}) && c.By.Rollout == ""
 }
 
 // Autostarted is the reason given for processes that start together with the daemon or their group.

@@ -11,7 +11,7 @@ import (
 type Job struct {
 	// Schedule is the schedule as configured, or "" if there is none.
 	Schedule string `json:"Schedule"`
-	// Timezone is a name from the tz database, or "" for the time zone of the daemon.
+	// Timezone is a name from the tz database, or "" for ClusterJob.Zone or the time zone of the daemon.
 	Timezone string  `json:"Timezone"`
 	Overlap  Overlap `json:"Overlap"`
 	// TimeLimit is the maximum run time, counted from the spawn. Zero means no limit.
@@ -51,16 +51,20 @@ func ParseTimezone(s string) (string, error) {
 	return s, err
 }
 
-// parseSchedule returns the parsed schedule of the job, or nil if it has none.
-func (j Job) parseSchedule() *schedule.Schedule {
+// parseSchedule returns the parsed schedule of the job, or nil if it has none. zone applies unless the job has a
+// Timezone.
+func (j Job) parseSchedule(zone schedule.HostZone) *schedule.Schedule {
 	if j.Schedule == "" {
 		return nil
 	}
-	zone, err := schedule.Zone(j.Timezone)
-	if err != nil { // The zone has disappeared since the configuration was validated.
-		zone = time.Local
+	if j.Timezone != "" {
+		zone = schedule.HostZone{Name: j.Timezone}
 	}
-	plan, _ := schedule.Parse(j.Schedule, zone)
+	location, err := zone.Load()
+	if err != nil { // The zone has disappeared since it was validated or stored.
+		location = time.Local
+	}
+	plan, _ := schedule.Parse(j.Schedule, location)
 	return plan
 }
 

@@ -21,6 +21,7 @@ const (
 	SpawnErrTakeoverCheck SpawnErrKind = "takeover_check" // The takeover_check has failed on this node.
 	SpawnErrBadPage       SpawnErrKind = "bad_page"       // A deploy has rejected the page of the replica.
 	SpawnErrNotReady      SpawnErrKind = "not_ready"      // The ready_check has not passed within ready_timeout.
+	SpawnErrPortInUse     SpawnErrKind = "port_in_use"    // Another process listens on the port of the replica.
 	SpawnErrOther         SpawnErrKind = "other"
 )
 

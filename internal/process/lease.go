@@ -16,7 +16,7 @@ type Ownership struct {
 	// Unplaced is true if no node may run the job at the moment. RunsOn is then empty.
 	Unplaced bool
 	Job      ClusterJob
-	// Paused is true if the job of an app must begin no run, because the node is outdated or is losing the job.
+	// Paused is true if a job must begin no run, because the node is outdated, is losing the job or lacks its rules.
 	Paused bool
 	// IsRejoining is true while the node delays the runs of a job, because it was cut off and may have missed changes.
 	IsRejoining bool
@@ -32,7 +32,7 @@ func (m *Machine) Due() int64 { return m.m.Due }
 // dependency check and precedes the claim of IP addresses.
 func (s *step) claimLease() {
 	if !s.ownership.Leased && s.spec.TakeoverCheck != "" && s.m.IsRequested {
-		s.log(slog.LevelWarn, "takeover_check of '%s' is ignored: it needs the partition_policy QUORUM", s.spec.Name)
+		s.log(slog.LevelWarn, "takeover_check of '%s' is ignored: only an exclusive program in a cluster has a takeover", s.spec.Name)
 	}
 	if !s.ownership.Leased || s.checkStartAllowed() != nil {
 		s.claimAddresses()

@@ -77,6 +77,10 @@ type Lifecycle struct {
 	TakeoverCheck   string        `json:"TakeoverCheck,omitempty"`
 	TakeoverTimeout time.Duration `json:"TakeoverTimeout,omitempty"`
 
+	// PrepareOnce is a command line that one node runs before the roll-out of a set adds or changes the program.
+	PrepareOnce    string        `json:"PrepareOnce,omitempty"`
+	PrepareTimeout time.Duration `json:"PrepareTimeout,omitempty"`
+
 	Stdin Stdin `json:"Stdin,omitempty"`
 }
 

@@ -110,7 +110,7 @@ func TestWaiting(t *testing.T) {
 		{HookEnded{PreStart, ""}, "", ""},
 		{ChildSpawned{12}, "waiting for tcp://127.0.0.1:80", ""},
 		{SetStatus{"loading"}, "waiting for tcp://127.0.0.1:80 (loading)", ""},
-		{ReadyChecked{"refused"}, "waiting for tcp://127.0.0.1:80 (loading)", ""},
+		{ReadyChecked{Err: "refused"}, "waiting for tcp://127.0.0.1:80 (loading)", ""},
 		{ReadyChecked{}, "pid 12, uptime 0:00:00", ""},
 	} {
 		s.step(step.ev, false)

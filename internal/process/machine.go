@@ -48,8 +48,7 @@ type Snapshot struct {
 	Backoff    int       `json:"backoff,omitempty"`
 	Killing    bool      `json:"killing,omitempty"`
 
-	// These fields classify ExitText, SpawnErr and Missing. Restore derives them for state saved by an earlier
-	// release.
+	// These fields classify ExitText, SpawnErr and Missing.
 	ShellStatus  int          `json:"shell_status,omitempty"`
 	SpawnErrKind SpawnErrKind `json:"spawn_err_kind,omitempty"`
 	MissingKind  WaitKind     `json:"missing_kind,omitempty"`
@@ -135,6 +134,8 @@ type Snapshot struct {
 	AdoptedRules *StopRules `json:"left,omitempty"`
 	// IsDiscarded is true from the adoption of a child that is not kept until the next start.
 	IsDiscarded bool `json:"discarded,omitempty"`
+	// IsStoppedAfterFailure is as in Info.
+	IsStoppedAfterFailure bool `json:"stopped_after_failure,omitempty"`
 
 	// Addresses lists the IP addresses that the process has claimed and not yet released.
 	Addresses []Address `json:"addresses,omitempty"`
@@ -144,6 +145,8 @@ type Snapshot struct {
 	Disabled  bool   `json:"disabled,omitempty"`
 	Held      bool   `json:"held,omitempty"`
 	ExtraArgs string `json:"extra_args,omitempty"`
+	// OptOuts overrides the field of the spec, because it can change while the process runs.
+	OptOuts OptOuts `json:"opt_outs,omitzero"`
 
 	Restarts Restarts `json:"restarts,omitzero"`
 	Cause    Cause    `json:"cause,omitzero"`
@@ -194,11 +197,14 @@ type Machine struct {
 	followedJob ClusterJob
 	// reportedAhead is the last due time of a wrong clock that runClusterJob has reported.
 	reportedAhead int64
+	// clusterZone is the value of ClusterJob.Zone with which plan was parsed.
+	clusterZone schedule.HostZone
+	pastRuns    pastRuns
 }
 
 // NewMachine returns the machine of a process that was never started.
 func NewMachine(spec *Spec) *Machine {
-	m := &Machine{}
+	m := &Machine{m: Snapshot{OptOuts: spec.OptOuts}}
 	m.setSpec(spec)
 	return m
 }
@@ -211,21 +217,18 @@ func Restore(spec *Spec, saved Snapshot, now time.Time) *Machine {
 			*t = now.Add(t.Sub(now)) // Attach a monotonic clock reading of this daemon process.
 		}
 	}
-	if saved.Phase == legacyNotReady {
-		saved.Phase = NoPhase
-		saved.Overtime = true
-	}
-	saved.fillLegacyKinds()
 	m := &Machine{m: saved}
 	m.setSpec(spec)
+	m.assumeRunsBefore(saved.NextRun)
 	return m
 }
 
 // setSpec sets the configuration. An adopted child keeps the stop options that it was started with.
 func (m *Machine) setSpec(spec *Spec) {
 	if m.spec == nil || m.deployed == nil && !m.spec.hasSameTimes(spec.Job) {
-		m.plan = spec.parseSchedule()
+		m.setPlan(spec.Job)
 	}
+	spec = spec.withOptOuts(m.m.OptOuts)
 	m.spec = spec
 	m.specAfterAdopted = nil
 	if m.m.AdoptedRules != nil {
@@ -347,6 +350,7 @@ func (m *Machine) Info() Info {
 	}
 	info.IsExiting = m.isExiting()
 	info.IsDiscarded = m.m.IsDiscarded && (info.State == Stopping || info.State == Stopped)
+	info.IsStoppedAfterFailure = m.m.IsStoppedAfterFailure
 	info.FatalRetries = m.m.FatalRetries
 	info.StaysDown = m.spec.Replica != nil &&
 		(info.State == Exited && m.m.RestartAt.IsZero() || info.State == Fatal && m.m.RetryAt.IsZero())
@@ -388,8 +392,10 @@ func (m *Machine) Step(now time.Time, ev Event) ([]Effect, error) {
 		m.timer = time.Time{}
 	}
 	s.followDeploy()
+	s.followClusterZone()
 	err := m.actionFor(ev.kind())(s, ev)
 	s.runDueSchedule()
+	s.skipPastRuns()
 	s.superviseParallel()
 	s.releaseUnused(!m.m.RestartAt.IsZero())
 	if at := m.deadline(); !at.Equal(m.timer) {
@@ -430,7 +436,7 @@ func (m *Machine) stateDeadline() time.Time {
 			return earlier(m.m.KillAt, m.m.ReportAt)
 		case m.AwaitsPage():
 		case m.spec.Ready.Kind != NoCheck:
-			return m.extendedDeadline(m.spec.ReadyTimeout)
+			return m.extendedDeadline(m.spec.readyLimit())
 		default:
 			return m.m.Start.Add(Seconds(m.spec.StartSecs))
 		}

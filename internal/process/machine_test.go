@@ -130,10 +130,10 @@ var roads = []struct {
 	{Stopped, nil},
 	{Starting, []any{DoStart{}, ChildSpawned{12}}},
 	{Running, []any{DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}}},
-	{Backoff, []any{DoStart{}, ChildNotSpawned{"no luck"}}},
+	{Backoff, []any{DoStart{}, ChildNotSpawned{Reason: "no luck"}}},
 	{Stopping, []any{DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}, DoStop{}}},
 	{Exited, []any{DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}, time.Second, exit(0)}},
-	{Fatal, []any{DoStart{}, ChildNotSpawned{"no luck"}, DoGiveUp{}}},
+	{Fatal, []any{DoStart{}, ChildNotSpawned{Reason: "no luck"}, DoGiveUp{}}},
 	{Unknown, []any{DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}, DoStop{}, SignalRefused{"EPERM"}}},
 }
 
@@ -149,7 +149,7 @@ var columns = []struct {
 	{"DoFail", []any{DoFail{"NO_FILE: x"}}},
 	{"DoSignal", []any{DoSignal{syscall.SIGHUP}}},
 	{"ChildSpawned", []any{ChildSpawned{13}}},
-	{"ChildNotSpawned", []any{ChildNotSpawned{"reason"}}},
+	{"ChildNotSpawned", []any{ChildNotSpawned{Reason: "reason"}}},
 	{"ChildExited", []any{exit(3)}},
 	{"ChildExited later", []any{time.Minute, exit(0)}},
 	{"SignalRefused", []any{SignalRefused{"EPERM"}}},
@@ -162,7 +162,7 @@ var columns = []struct {
 	{"HookEnded pre_stop", []any{HookEnded{PreStop, ""}}},
 	{"HookEnded post_stop", []any{HookEnded{PostStop, ""}}},
 	{"HookEnded stop_command", []any{HookEnded{StopCommand, "exit status 1"}}},
-	{"ReadyChecked refused", []any{ReadyChecked{"refused"}}},
+	{"ReadyChecked refused", []any{ReadyChecked{Err: "refused"}}},
 	{"ReadyChecked", []any{ReadyChecked{}}},
 	{"NotAlive", []any{NotAlive{AliveCheck, "no answer"}}},
 	{"Alive", []any{Alive{AliveCheck}}},
@@ -253,12 +253,13 @@ func TestStories(t *testing.T) {
 		{"no retries", func(s *Spec) { s.StartRetries = 0 }, []any{DoStart{}, ChildSpawned{12}, exit(1)}, Fatal,
 			`→BACKOFF, WARN "exited: p (exit status 1; not expected)", crash, →FATAL, INFO "gave up: p entered FATAL state, too many start retries too quickly", timer off`},
 		{"the second wait is longer", nil,
-			[]any{DoStart{}, ChildNotSpawned{"a"}, time.Second, TimerFired{}, ChildNotSpawned{"b"}}, Backoff,
+			[]any{DoStart{}, ChildNotSpawned{Reason: "a"}, time.Second, TimerFired{}, ChildNotSpawned{Reason: "b"}},
+			Backoff,
 			`INFO "spawnerr: b", →BACKOFF, timer 2s`},
 		{"a success forgets the failures", nil,
 			[]any{
 				DoStart{},
-				ChildNotSpawned{"a"},
+				ChildNotSpawned{Reason: "a"},
 				time.Second,
 				TimerFired{},
 				ChildSpawned{12},
@@ -267,11 +268,11 @@ func TestStories(t *testing.T) {
 				time.Second,
 				exit(0),
 				DoStart{},
-				ChildNotSpawned{"b"},
+				ChildNotSpawned{Reason: "b"},
 			}, Backoff,
 			`INFO "spawnerr: b", →BACKOFF, timer 1s`},
 		{"a stop forgets the failures", nil,
-			[]any{DoStart{}, ChildNotSpawned{"a"}, DoStop{}, DoStart{}, ChildNotSpawned{"b"}}, Backoff,
+			[]any{DoStart{}, ChildNotSpawned{Reason: "a"}, DoStop{}, DoStart{}, ChildNotSpawned{Reason: "b"}}, Backoff,
 			`INFO "spawnerr: b", →BACKOFF, timer 1s`},
 		{"an unexpected exit restarts at once", nil,
 			[]any{DoStart{}, ChildSpawned{12}, time.Second, TimerFired{}, time.Minute, exit(3)}, Starting,
@@ -292,7 +293,7 @@ func TestStories(t *testing.T) {
 			[]any{DoStart{}, ChildSpawned{12}, exit(1), SetSpec{&Spec{Name: "p"}}}, Exited, `timer off`},
 		{"disabling stops the retries", nil, []any{
 			DoStart{},
-			ChildNotSpawned{"a"},
+			ChildNotSpawned{Reason: "a"},
 			SetDisabled{true},
 			time.Hour,
 			TimerFired{},
@@ -300,7 +301,7 @@ func TestStories(t *testing.T) {
 		{"enabling resumes them", nil,
 			[]any{
 				DoStart{},
-				ChildNotSpawned{"a"},
+				ChildNotSpawned{Reason: "a"},
 				SetDisabled{true},
 				time.Hour,
 				SetDisabled{false},
@@ -379,9 +380,9 @@ func TestChanges(t *testing.T) {
 		DoStop{},
 		exit(0),
 		DoStart{},
-		ChildNotSpawned{"x"},
+		ChildNotSpawned{Reason: "x"},
 		TimerFired{},
-		ChildNotSpawned{"y"},
+		ChildNotSpawned{Reason: "y"},
 	} {
 		if _, timer := ev.(TimerFired); timer {
 			s.now = s.now.Add(time.Second)
@@ -418,7 +419,7 @@ func TestChanges(t *testing.T) {
 
 func TestInfo(t *testing.T) {
 	s := newStage(t, nil)
-	s.play(SetExtraArgs{"-x"}, DoStart{}, ChildNotSpawned{"why"})
+	s.play(SetExtraArgs{"-x"}, DoStart{}, ChildNotSpawned{Reason: "why"})
 	want := Info{
 		Group:        "g",
 		Name:         "p",

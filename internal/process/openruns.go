@@ -119,7 +119,7 @@ func (s *step) settleOpenRuns() {
 	case s.m.NextRun.IsZero():
 		s.skipOpenRuns(reasonStopped)
 	case s.ownership.Paused:
-		s.skipOpenRuns(PausedReason)
+		s.skipOpenRuns(s.spec.PausedReason())
 	case job.RunningOn != "" && s.m.State.IsStopped():
 		s.skipOpenRuns("the previous run has not ended on " + job.RunningOn)
 	case s.isDue(s.openRunsDeadline()):

@@ -86,7 +86,7 @@ func (s *step) runInParallel() {
 	switch {
 	case s.ownership.Leased:
 		s.skipRun(slog.LevelWarn,
-			"overlap=allow does not work under QUORUM, because a lease covers one run: use overlap=wait or skip")
+			"overlap=allow does not work for an exclusive job, because a lease covers one run: use overlap=wait or skip")
 	case s.m.State == Stopping:
 		s.queueRun()
 	case s.m.State != Running:

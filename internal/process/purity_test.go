@@ -20,7 +20,6 @@ func TestPurity(t *testing.T) {
 		"path/filepath":         {"Clean", "Dir", "IsAbs", "IsLocal", "Match"},
 		// The package only uses values and text functions of these packages.
 		"internal/lib/caller": nil,
-		"internal/lib/legacy": nil,
 		"internal/lib/posix":  nil,
 		"internal/lib/secret": nil,
 		// Patterns are compiled on first use.

@@ -111,13 +111,17 @@ type ReplicatedProgram struct {
 	Web
 	// Version is the version of the app that the program belongs to. It is 0 outside an app.
 	Version int `json:"version,omitempty"`
+	// IsInSet is true if a set defines the program's group.
+	IsInSet bool `json:"in_set,omitempty"`
 	// ReadAt is when the node read this definition from its files, in microseconds since the Unix epoch.
 	ReadAt int64 `json:"read_at"`
 	// IsDisabled is true if a user has disabled the program on the node.
 	IsDisabled bool `json:"disabled,omitempty"`
-	// IsManualTask is true if the program has autostart=false, autorestart=false and no schedule. Earlier releases do
-	// not set it.
+	// IsManualTask is true if the program has autostart=false, autorestart=false and no schedule.
 	IsManualTask bool `json:"manual_task,omitempty"`
+	// NeedsSoleAccess is true if a second process on the node could overwrite the data of the program. A single replica
+	// then stops before its successor starts. The field does not limit the number of replicas.
+	NeedsSoleAccess bool `json:"sole_access,omitempty"`
 	// IsOutdated is true while the node may lack the cluster's version of the set or app that has the program.
 	IsOutdated bool `json:"outdated,omitempty"`
 	// IsRetired is true if the node has lost the program, a job, and only finishes a run. Count is then 0.
@@ -132,6 +136,9 @@ type ReplicatedProgram struct {
 	// BusyPorts lists the TCP ports from FirstAutoPort to LastAutoPort that were in use on the host when the
 	// program became active. It is set only if HasAutoPort is true.
 	BusyPorts []int `json:"busy_ports,omitempty"`
+	// HasNamesake is true if a process without replicas has the name of the group. Only the scheduler of a
+	// standalone daemon needs it, because that scheduler knows no processes but replicas.
+	HasNamesake bool `json:"-"`
 }
 
 // FirstAutoPort and LastAutoPort delimit the ports that port=auto chooses from. They lie below the ports that Linux
@@ -143,6 +150,9 @@ const (
 
 // Name returns the group and the name of the program.
 func (p *ReplicatedProgram) Name() Namespec { return Namespec{Group: p.Group, Process: p.Program} }
+
+// GetsSecrets reports whether the replicas get the secrets that the cluster stores under the name of their group.
+func (p *ReplicatedProgram) GetsSecrets() bool { return p.Version > 0 || p.IsInSet }
 
 // Equal reports whether two descriptions have the same values. Either may be nil.
 func (p *ReplicatedProgram) Equal(other *ReplicatedProgram) bool { return reflect.DeepEqual(p, other) }

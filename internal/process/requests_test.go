@@ -95,6 +95,7 @@ func simulateDrain(t *testing.T, s *stage, random *rand.Rand, seed uint64) {
 		case 2:
 			s.play(lost)
 			requestsEnd, delayEnd = s.now, s.now
+			hasDependents = false
 		case 3:
 			s.play(UsersStopped{})
 			hasDependents = false

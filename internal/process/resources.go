@@ -17,7 +17,7 @@ type Resources struct {
 	CPUs        []int `json:"CPUs"` // CPUs is the sorted value of cpu_affinity.
 
 	Cgroup Cgroup `json:"Cgroup"`
-	// MemoryRestart is the resident size of the process tree, in bytes, above which the process is restarted.
+	// MemoryRestart is the memory use of the process tree, in bytes, above which the process is restarted.
 	MemoryRestart int64 `json:"MemoryRestart"`
 	KillTree      bool  `json:"KillTree"` // KillTree kills all descendants when the process exits.
 }

@@ -29,3 +29,36 @@ func TestFatalReplicaIsRetried(t *testing.T) {
 		t.Errorf("the stopped process is %s", s.m.State())
 	}
 }
+
+func TestRetriesFatalOutsideApps(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(*Spec)
+		want   bool
+	}{
+		"replica":                {func(*Spec) {}, true},
+		"plain program":          {func(s *Spec) { s.Replica = nil }, false},
+		"autorestart=unexpected": {func(s *Spec) { s.Autorestart = RestartUnexpected }, false},
+		"startretries=0":         {func(s *Spec) { s.StartRetries = 0 }, false},
+		"restart_limit":          {func(s *Spec) { s.RestartLimit.Count = 3 }, false},
+		"retry_fatal=0":          {func(s *Spec) { s.OptOuts.StaysFatal = true }, false},
+		"job":                    {func(s *Spec) { s.Schedule = "@daily" }, false},
+	} {
+		spec := &Spec{Replica: &Replica{}, Autorestart: RestartAlways, StartRetries: 3}
+		tt.change(spec)
+		if got := spec.RetriesFatal(); got != tt.want {
+			t.Errorf("%s: RetriesFatal is %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestOptOutCancelsRetry(t *testing.T) {
+	s := newStage(t, func(spec *Spec) { spec.Replica, spec.Autorestart = &Replica{}, RestartAlways })
+	s.play(DoStart{}, ChildNotSpawned{Reason: "no database"}, DoGiveUp{})
+	if info := s.m.Info(); !info.WillRetry(s.m.Spec()) {
+		t.Fatal("the FATAL replica will not be retried")
+	}
+	s.play(SetOptOuts{OptOuts{StaysFatal: true}}, time.Hour, TimerFired{})
+	if s.m.State() != Fatal {
+		t.Errorf("after retry_fatal=0, the replica is %s", s.m.State())
+	}
+}

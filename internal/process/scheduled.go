@@ -19,12 +19,16 @@ func (s *step) startSchedule() {
 			s.m.NextRun = earlier(s.inheritedRun, s.m.NextRun)
 		}
 		s.inheritedRun = time.Time{}
+		if s.pastRuns.knownSince.IsZero() { // A job that was paused has no stored due time, but may have run.
+			s.assumeRunsBefore(s.m.NextRun)
+		}
 	}
 }
 
 // resumeSchedule activates the schedule after a daemon restart. due is the next run that the previous daemon
 // had planned. With catch_up, a run that was missed in the meantime becomes due immediately.
 func (s *step) resumeSchedule(due time.Time) {
+	s.assumeRunsBefore(due)
 	if s.plan != nil && s.m.NextRun.IsZero() && s.isDue(due) && !s.spec.CatchUp {
 		s.openRuns(due, s.latestDue(due).Unix(), reasonDown)
 	}
@@ -57,6 +61,7 @@ func (s *step) runDueSchedule() {
 			s.runClusterJob(due)
 		} else {
 			s.omitOvertakenRuns(due)
+			s.recordDueRun(s.latestDue(due).Unix())
 			s.runNow(due.Unix())
 		}
 	}
@@ -130,8 +135,8 @@ func (s *step) logMissedRuns(due time.Time) {
 	}
 }
 
-// MaxClockStep is the greatest backward step of a clock that a job waits out, so that no due time runs twice. After a
-// greater step, the clock counts as having been wrong, and the job follows the corrected time.
+// MaxClockStep is the greatest backward step of a clock that a job simply waits out. After a greater step, the clock
+// counts as having been wrong, and the job follows the corrected time, apart from its pastRuns.
 const MaxClockStep = time.Minute
 
 // IsAhead reports whether a past event was recorded with a clock that was ahead. Both times are in Unix seconds.

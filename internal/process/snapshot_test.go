@@ -37,32 +37,11 @@ func TestSaveAndRestore(t *testing.T) {
 
 func TestResumeSetsTheTimer(t *testing.T) {
 	s := newStage(t, nil)
-	s.play(DoStart{}, ChildNotSpawned{"x"})
+	s.play(DoStart{}, ChildNotSpawned{Reason: "x"})
 	m := Restore(s.m.Spec(), s.m.Save(s.now), s.now)
 	effects := m.Resume()
 	if len(effects) != 1 || !effects[0].(SetTimer).At.Equal(epoch.Add(time.Second)) {
 		t.Errorf("resume: %v", effects)
-	}
-}
-
-// Earlier releases saved a separate phase for a child that exceeded ready_timeout.
-func TestRestoreOfOneThatWasNotReady(t *testing.T) {
-	s := newStage(t, careful)
-	s.m = Restore(s.m.Spec(), Snapshot{
-		State:    Starting,
-		PID:      12,
-		Start:    epoch,
-		Phase:    legacyNotReady,
-		SpawnErr: "not ready",
-		KillAt:   epoch.Add(time.Second),
-		ReportAt: epoch.Add(time.Hour),
-	}, epoch)
-	if got := s.step(ReadyChecked{}, false); got != "timer 1s" {
-		t.Errorf("it is ready after all: %s", got)
-	}
-	if got := s.step(exit(0), false); got != "→BACKOFF, crash, run post_stop (0, false)" ||
-		s.m.Info().SpawnErr != "not ready" {
-		t.Errorf("its end: %s, %s", got, s.m.Info().SpawnErr)
 	}
 }
 

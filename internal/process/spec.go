@@ -97,8 +97,9 @@ type Spec struct {
 	// Umask is -1 to inherit the umask of the daemon.
 	Umask int `json:"Umask"`
 	// Limits lists the resource limits of the child. Other limits are inherited from the daemon.
-	Limits       []Limit        `json:"Limits"`
-	Priority     int            `json:"Priority"`
+	Limits   []Limit `json:"Limits"`
+	Priority int     `json:"Priority"`
+	// Autostart has Supervisor's default, because it is hashed. Supervisor.Autostarts returns the effective value.
 	Autostart    bool           `json:"Autostart"`
 	Autorestart  Autorestart    `json:"Autorestart"`
 	StartSecs    int            `json:"StartSecs"`
@@ -123,6 +124,8 @@ type Spec struct {
 	App    App  `json:"App,omitzero"`
 	// AppDefaults is derived from the options of the program, and is neither encoded nor hashed with the spec.
 	AppDefaults AppDefaults `json:"-"`
+	// OptOuts is neither encoded, hashed nor compared.
+	OptOuts OptOuts `json:"-"`
 
 	RedirectStderr bool    `json:"RedirectStderr"`
 	Stdout         LogSpec `json:"Stdout"`
@@ -149,7 +152,7 @@ func (s *Spec) Namespec() Namespec { return Namespec{Group: s.Group, Process: s.
 func (s *Spec) StartTimeout() time.Duration {
 	d := Seconds(s.StartSecs)
 	if s.Ready.Kind != NoCheck {
-		d = s.ReadyTimeout
+		d = s.readyLimit()
 	}
 	if s.HasDomain() {
 		d += s.ReadyTimeout + maxPageVerdict

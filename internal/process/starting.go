@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"time"
@@ -12,14 +13,13 @@ import (
 // process that only uses Supervisor's options is always in NoPhase.
 type Phase int
 
-// The values of Phase. The numbers are saved in snapshots and must not change. A start waits for hooks,
+// The values of Phase. The numbers are saved in snapshots and must not change; 4 is unused. A start waits for hooks,
 // dependencies, the lease, IP addresses and pre_start, in that order.
 const (
 	NoPhase           Phase = 0
 	AwaitHooks        Phase = 1 // The start waits for the hooks of the previous run to exit.
 	AwaitDependencies Phase = 2 // The start waits for the dependencies of the process.
 	AwaitPreStart     Phase = 3 // The start waits for the pre_start hook.
-	legacyNotReady    Phase = 4 // Earlier releases saved this phase instead of Snapshot.Overtime.
 	AwaitDependents   Phase = 5 // The stop waits for dependent processes to stop.
 	AwaitPreStop      Phase = 6 // The stop waits for the pre_stop hook.
 	AwaitAddresses    Phase = 7 // The start waits for its virtual IP addresses.
@@ -41,7 +41,7 @@ func startProcess(s *step, ev Event) error {
 	}
 	switch {
 	case repair:
-		s.recordRestart()
+		s.recordRestart(repair)
 	case ev.kind() == onStart || ev.kind() == onAutoStart || ev.kind() == onRun:
 		run, _ := ev.(DoRun)
 		s.m.Restarts = Restarts{}
@@ -50,14 +50,14 @@ func startProcess(s *step, ev Event) error {
 		s.m.Due = run.Due
 	case ev.kind() == onRestart && s.cause.Kind.IsAutomaticRestart(): // restart_limit only counts failures.
 		s.m.IsRequested = false
-		s.recordRestart()
+		s.recordRestart(repair)
 	case ev.kind() == onRestart: // A requested restart is not a failure.
 	default:
 		s.m.IsRequested = false
 		if !s.countRestart() {
 			return nil
 		}
-		s.recordRestart()
+		s.recordRestart(repair)
 	}
 	if ev.kind() == onStart && !request.Needed {
 		s.startSchedule()
@@ -234,7 +234,7 @@ func handleStartingTimer(s *step, ev Event) error {
 	case s.AwaitsPage():
 	case s.spec.Ready.Kind == NoCheck:
 		return checkStartSecs(s, ev)
-	case s.isDue(s.extendedDeadline(s.spec.ReadyTimeout)):
+	case s.isDue(s.extendedDeadline(s.spec.readyLimit())):
 		s.handleReadyTimeout()
 	}
 	return nil
@@ -268,6 +268,9 @@ func handleReadyChecked(s *step, ev Event) error {
 		s.handlePageChecked(ev)
 	case ReadyChecked:
 		s.m.ReadyError = ev.Err
+		if ev.IsSkipped {
+			s.awaitNextReadyCheck()
+		}
 		if ev.Err == "" {
 			s.enterRunning("it is ready (%s)", s.spec.Ready)
 		}
@@ -290,7 +293,8 @@ func handleSpawnFailure(s *step, ev Event) error {
 	if s.m.PID != 0 || s.m.Phase != NoPhase {
 		return logUnexpectedEvent(s, ev)
 	}
-	s.setSpawnErr(SpawnErrOther, ev.(ChildNotSpawned).Reason)
+	failure := ev.(ChildNotSpawned)
+	s.setSpawnErr(cmp.Or(failure.Kind, SpawnErrOther), failure.Reason)
 	s.log(slog.LevelInfo, "spawnerr: %s", s.m.SpawnErr)
 	backOff(s)
 	giveUpIfExhausted(s)
@@ -356,7 +360,7 @@ func enterFatal(s *step, _ Event) error {
 	s.m.RetryAt = time.Time{}
 	if s.spec.RetryFatal > 0 {
 		s.m.RetryAt = s.now.Add(s.spec.RetryFatal)
-	} else if s.spec.AppDefaults.RetriesFatal {
+	} else if s.spec.RetriesFatal() {
 		s.m.RetryAt = s.now.Add(fatalDelay(s.m.FatalRetries))
 	}
 	s.changeState(Fatal, 0)
@@ -371,7 +375,7 @@ func failImmediately(s *step, ev Event) error {
 	isRetried := s.m.State == Fatal && !s.m.RetryAt.IsZero()
 	s.m.State = Backoff
 	_ = enterFatal(s, ev)
-	if s.spec.AppDefaults.RetriesFatal && !isRetried {
+	if s.spec.RetriesFatal() && !isRetried {
 		s.m.RetryAt = time.Time{} // A refused request must not start a stopped replica later.
 	}
 	return nil
@@ -381,7 +385,7 @@ func failImmediately(s *step, ev Event) error {
 func retryFatal(s *step, ev Event) error {
 	_, hasLink := ev.(LinkReturned)
 	if s.isDue(s.m.RetryAt) || hasLink && s.AwaitsLink() {
-		if s.spec.AppDefaults.RetriesFatal && s.checkStartAllowed() == nil {
+		if s.spec.RetriesFatal() && s.checkStartAllowed() == nil {
 			s.m.FatalRetries++
 		}
 		s.m.CountedRestarts = nil

@@ -50,6 +50,7 @@ func (s *step) changeState(to State, pid int) {
 	}
 	s.m.State = to
 	s.m.AwaitsPage = false
+	s.m.IsStoppedAfterFailure = false
 	if to != Running {
 		s.m.Gate = Gate{}
 	}

@@ -37,7 +37,8 @@ func (s *step) awaitClients() {
 	s.enterStopping()
 }
 
-// handleLeaseWhileStopping ends the stop delay and the wait for requests of a replica that loses its lease.
+// handleLeaseWhileStopping ends the stop delay, and the waits for requests and dependents, of a process that loses its
+// lease.
 func handleLeaseWhileStopping(s *step, ev Event) error {
 	response, _ := ev.(LeaseChecked)
 	if response.Missing == "" && response.Refusal == "" {
@@ -45,5 +46,5 @@ func handleLeaseWhileStopping(s *step, ev Event) error {
 	}
 	s.m.RetryAt = time.Time{}
 	s.endDrain()
-	return nil
+	return handleDependentsStopped(s, ev)
 }

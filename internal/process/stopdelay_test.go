@@ -20,7 +20,7 @@ func TestStopDelay(t *testing.T) {
 		"not alive":              {events: []any{NotAlive{Why: "no response"}}, isSignaled: true},
 		"lease ends":             {events: []any{lost}, isSignaled: true},
 		"lease ends in the stop": {events: []any{DoStop{}, lost}, isSignaled: true},
-		"lease and dependents":   {events: []any{DoStop{Hold: true}, lost, UsersStopped{}}, isSignaled: true},
+		"lease and dependents":   {events: []any{DoStop{Hold: true}, lost}, isSignaled: true},
 		"lease is renewed":       {events: []any{DoStop{}, LeaseChecked{}}},
 	} {
 		s := newStage(t, func(spec *Spec) {

@@ -151,7 +151,12 @@ func (s *step) countRestart() bool {
 }
 
 // cancelRestart cancels the pending automatic restart of an EXITED or FATAL process.
-func cancelRestart(s *step, _ Event) error {
+func cancelRestart(s *step, ev Event) error {
+	request, _ := ev.(DoStop)
+	hasFailed := s.m.State == Fatal || !s.m.Expected
+	if hasFailed && request.For.IsUserRequest() && !request.PrecedesStart {
+		s.m.IsStoppedAfterFailure = true
+	}
 	if s.AwaitsLink() {
 		s.m.SpawnErrKind = SpawnErrOther
 	}

@@ -277,6 +277,8 @@ func applySetting(s *step, ev Event) error {
 		s.m.Held = ev.On
 	case SetExtraArgs:
 		s.m.ExtraArgs = ev.Args
+	case SetOptOuts:
+		s.setOptOuts(ev.OptOuts)
 	case SetStatus:
 		s.m.Status = ev.Text
 	case ExtendTime:

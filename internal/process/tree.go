@@ -3,7 +3,71 @@ package process
 import (
 	"syscall"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
+
+// A TreeRule says when the descendants of a child are stopped gracefully after the child has exited. Each rule includes
+// the earlier ones.
+type TreeRule int
+
+// The values of TreeRule.
+const (
+	// TreeStays leaves the descendants alone, as Supervisor does.
+	TreeStays TreeRule = iota
+	// TreeEndsInFailedCheck stops them if a health check, ready_timeout or a memory limit has stopped the child.
+	TreeEndsInFailedCheck
+	// TreeEndsInStop stops them in every stop. A child that exits by itself may leave work behind on purpose.
+	TreeEndsInStop
+	// TreeEndsInFailure also stops them if the child has exited with an unexpected status.
+	TreeEndsInFailure
+	// TreeEndsAlways stops them after every exit.
+	TreeEndsAlways
+)
+
+// TreeRule returns when the descendants of the process are stopped. A section that Supervisor could read has none of
+// the options that count. With kill_tree=true, the descendants are killed instead.
+func (s *Spec) TreeRule() TreeRule {
+	isService := s.Replica != nil && s.Schedule == "" && !s.IsTask
+	switch {
+	case s.AppDefaults.StopsTree:
+		return TreeEndsAlways
+	case s.KillTree, s.OptOuts.KeepsTree, s.Replica != nil && s.IsInApp():
+		return TreeStays
+	case isService && s.Autorestart == RestartAlways:
+		return TreeEndsAlways
+	case isService:
+		return TreeEndsInFailure
+	case s.Replica != nil, s.Shell, s.TimeLimit > 0, s.MemoryRestart > 0, s.Overlap == OverlapReplace:
+		return TreeEndsInStop
+	case s.Ready.Kind != NoCheck, s.Alive.Kind != NoCheck, s.Watchdog > 0, s.Cgroup.MemoryMax > 0:
+		return TreeEndsInFailedCheck
+	}
+	return TreeStays
+}
+
+// StopsTree reports whether the descendants of the child, or of the parallel run, with the given pid are stopped if it
+// exits now, whatever its status is.
+func (m *Machine) StopsTree(pid int) bool {
+	isChild := pid == m.m.PID
+	switch rule := m.spec.TreeRule(); {
+	case rule == TreeEndsAlways, isChild && m.m.AwaitsTree:
+		return true
+	case !isChild:
+		return rule >= TreeEndsInStop && m.IsStoppingParallel(pid)
+	case rule == TreeEndsInFailedCheck:
+		hasFailedCheck := m.m.Cause.Kind == caller.ReasonNotAlive || m.m.SpawnErrKind == SpawnErrNotReady
+		return m.IsStopping() && (hasFailedCheck || m.m.Cause.Kind == caller.ReasonMemory)
+	default:
+		return rule >= TreeEndsInStop && m.IsStopping()
+	}
+}
+
+// StopsTreeAfter reports whether the descendants of the child are stopped after it has exited with the given status.
+func (m *Machine) StopsTreeAfter(status syscall.WaitStatus) bool {
+	code, _ := ExitText(status)
+	return m.StopsTree(m.m.PID) || m.spec.TreeRule() == TreeEndsInFailure && !m.spec.Expects(code)
+}
 
 // crashGrace is the time between the stop signal and SIGKILL for the descendants of a child that has exited by itself.
 const crashGrace = 2 * time.Second

@@ -38,6 +38,3 @@ func (s *Spec) ServedDomains() []domain.Entry {
 	}
 	return s.Domains
 }
-
-// PortInUse ends the SpawnErr of a replica that was not started because another process listens on its port.
-const PortInUse = "is already in use: stop the process that listens there, or set another port"

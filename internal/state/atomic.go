@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,17 @@ func MoveAside(path string) (string, error) {
 		}
 		return movedTo, disk.SyncDir(filepath.Dir(path))
 	}
+}
+
+// FindMovedAside returns the path to which MoveAside has last renamed a file, or "" if there is no such file.
+func FindMovedAside(path string) string {
+	entries, _ := os.ReadDir(filepath.Dir(path)) // A missing folder has no such file.
+	for _, entry := range slices.Backward(entries) {
+		if strings.HasPrefix(entry.Name(), filepath.Base(path)+damagedMark) {
+			return filepath.Join(filepath.Dir(path), entry.Name())
+		}
+	}
+	return ""
 }
 
 // RemoveDamaged deletes the damaged versions of a state file that were last written before the given time.

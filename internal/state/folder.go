@@ -15,8 +15,6 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/supvisors/supvisors/internal/lib/disk"
 )
 
@@ -201,12 +199,7 @@ func (f *Folder) warnIfTmpfs() {
 		return
 	}
 	f.checkedTmpfs = true
-	var s unix.Statfs_t
-	if unix.Fstatfs(int(f.lock.Fd()), &s) != nil {
-		return
-	}
-	// Type is converted because it is signed and, on some architectures, too small for RAMFS_MAGIC.
-	if kind := uint32(s.Type); kind == unix.TMPFS_MAGIC || kind == unix.RAMFS_MAGIC {
+	if disk.IsInMemory(f.dir) {
 		f.logger.Warn("state directory is in memory: its files are lost when the host restarts; "+
 			"set state_dir in [supervisord] to a directory on disk",
 			"directory", f.dir)

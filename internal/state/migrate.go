@@ -113,9 +113,33 @@ func (f *Folder) copyFrom(from string) error {
 		err = f.removePartialCopy()
 	}
 	if err == nil {
-		err = copyTree(from, f.dir)
+		err = copyTree(from, f.dir, -1, -1)
 	}
 	return err
+}
+
+// CopyAhead copies the state to Dir before the daemon starts there, in case a reboot empties the former directory first.
+// It does nothing if Dir exists. If the former directory is still there at the start, the daemon copies it again. The uid
+// and gid are those of the daemon, or -1 for the current user.
+func (c FolderConfig) CopyAhead(uid, gid int) error {
+	from := c.migrationSource()
+	if from == "" {
+		return nil
+	}
+	if made, err := makeDir(c.Dir); err != nil || !made {
+		return err
+	}
+	err := disk.Write(filepath.Join(c.Dir, migrationMarker), []byte(from+"\n"), 0o600, uid, gid)
+	if err == nil {
+		err = copyTree(from, c.Dir, uid, gid)
+	}
+	if err == nil {
+		err = errors.Join(os.Chown(c.Dir, uid, gid), disk.SyncDir(filepath.Dir(c.Dir)))
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(c.Dir))
+	}
+	return nil
 }
 
 // removePartialCopy removes the files of an interrupted migration, except for the marker file. Without a marker
@@ -173,8 +197,8 @@ func (f *Folder) removeFormerDir(from string) error {
 	return os.RemoveAll(from)
 }
 
-// checkNotInUse returns an error if a daemon has locked dir. Earlier releases lock their database files
-// instead, so those are checked too.
+// checkNotInUse returns an error if a daemon has locked dir. A daemon that still uses the database files of
+// an earlier release has locked those instead, so they are checked too.
 func checkNotInUse(dir string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*.db"))
 	for _, path := range append(files, dir) {
@@ -191,9 +215,27 @@ func checkNotInUse(dir string) error {
 	return err
 }
 
+// A treeCopier copies a state folder.
+type treeCopier struct {
+	// from confines all reads to the source, whose owner may have fewer rights than this process.
+	from fs.FS
+	to   string
+	// uid and gid own the copies. With -1, the current user does.
+	uid, gid int
+}
+
 // copyTree recursively copies files, directories and symbolic links, and syncs the copies to disk.
-func copyTree(from, to string) error {
-	entries, err := os.ReadDir(from)
+func copyTree(from, to string, uid, gid int) error {
+	root, err := os.OpenRoot(from)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return treeCopier{from: root.FS(), to: to, uid: uid, gid: gid}.copyDir(".")
+}
+
+func (c treeCopier) copyDir(dir string) error {
+	entries, err := fs.ReadDir(c.from, dir)
 	if err != nil {
 		return err
 	}
@@ -201,36 +243,45 @@ func copyTree(from, to string) error {
 		if e.Name() == migrationMarker || e.Name() == "lost+found" {
 			continue
 		}
-		source := filepath.Join(from, e.Name())
-		target := filepath.Join(to, e.Name())
-		info, err := e.Info()
-		if err != nil {
-			return err
-		}
-		switch {
-		case info.IsDir():
-			if err = os.Mkdir(target, 0o700); err == nil {
-				err = copyTree(source, target)
-			}
-			err = errors.Join(err, os.Chmod(target, info.Mode().Perm()))
-		case info.Mode().IsRegular():
-			err = copyFile(source, target, info)
-		case info.Mode()&fs.ModeSymlink != 0:
-			var link string
-			link, err = os.Readlink(source)
-			if err == nil {
-				err = os.Symlink(link, target)
-			}
-		}
-		if err != nil {
+		// A running daemon may delete a file during the copy.
+		if err := c.copyEntry(filepath.Join(dir, e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	return disk.SyncDir(to)
+	return disk.SyncDir(filepath.Join(c.to, dir))
 }
 
-func copyFile(source, target string, info fs.FileInfo) error {
-	in, err := os.Open(source)
+func (c treeCopier) copyEntry(name string) error {
+	info, err := fs.Lstat(c.from, name)
+	if err != nil {
+		return err
+	}
+	target := filepath.Join(c.to, name)
+	switch {
+	case info.IsDir():
+		if err = os.Mkdir(target, 0o700); err == nil {
+			err = c.copyDir(name)
+		}
+		err = errors.Join(err, os.Chmod(target, info.Mode().Perm()))
+	case info.Mode().IsRegular():
+		err = c.copyFile(name, target, info)
+	case info.Mode()&fs.ModeSymlink != 0:
+		var link string
+		link, err = fs.ReadLink(c.from, name)
+		if err == nil {
+			err = os.Symlink(link, target)
+		}
+	default:
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return os.Lchown(target, c.uid, c.gid)
+}
+
+func (c treeCopier) copyFile(name, target string, info fs.FileInfo) error {
+	in, err := c.from.Open(name)
 	if err != nil {
 		return err
 	}

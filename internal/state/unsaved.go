@@ -28,3 +28,12 @@ func (f *Folder) LoadUnsaved(name string, onDisk, inMemory any) {
 	_ = json.Unmarshal(file.onDisk, onDisk) // A missing or damaged file counts as empty.
 	_ = json.Unmarshal(file.inMemory, inMemory)
 }
+
+// LoadStored decodes what the named file has on disk, even if a later content is in memory. A missing or damaged file
+// counts as empty.
+func (f *Folder) LoadStored(name string, into any) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	data, _ := readRegular(f.Path(name))
+	_ = json.Unmarshal(data, into)
+}

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// restoreAppDefaults applies the defaults of an app to a group after an in-place upgrade. Replicas that an earlier
-// release has started thereby get the defaults without a restart, and still equal their configuration.
+// restoreAppDefaults applies the defaults of an app to a group after an in-place upgrade, because its saved specs lack
+// them. The spec of a process's latest start keeps the defaults of that start.
 func (g *SavedGroup) restoreAppDefaults() {
 	for _, t := range g.Config.Replicated {
 		g.Config.RestoreAppDefaults(t.First)
@@ -16,8 +16,6 @@ func (g *SavedGroup) restoreAppDefaults() {
 		started := cmp.Or(saved.StartedSpec, spec)
 		if saved.AppDefaults != nil {
 			started.AppDefaults = *saved.AppDefaults
-		} else {
-			g.Config.RestoreAppDefaults(started)
 		}
 		if spec != started {
 			g.Config.RestoreAppDefaults(spec)

@@ -90,9 +90,7 @@ func (s *Supervisor) passOnJob(m *proc, spec *process.Spec) {
 	next.lastStop.Store(m.lastStop.Load())
 	next.pendingStart.Store(m.pendingStart.Load())
 	next.memoryRestarts.Store(m.memoryRestarts.Load())
-	if m.files != nil {
-		m.files.Stop()
-	}
+	m.stopWatchingFiles()
 	s.watchFiles(next, nil)
 	s.watchMemory(next)
 	if len(spec.Dependencies) > 0 && !s.hasDependencies() {

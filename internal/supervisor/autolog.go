@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -12,79 +13,135 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/recent"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
 // autoFile is the log file name that asks the daemon to create a file with a unique name.
 const autoFile = "AUTO"
 
-// resolveAutoLogs returns the spec with each log name AUTO replaced by a newly created file. With print_output,
-// such output is printed instead and no file is created. A replica that the node has held before gets its
-// earlier files. The caller must hold mu.
-func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, error) {
-	if configured.Stdout.File != autoFile && configured.Stderr.File != autoFile {
-		return configured, nil
-	}
-	spec := *configured
-	for _, l := range []struct {
-		*process.LogSpec
-		channel string
-	}{{LogSpec: &spec.Stdout, channel: "stdout"}, {LogSpec: &spec.Stderr, channel: "stderr"}} {
-		if l.File != autoFile {
-			continue
-		}
-		if s.print != nil {
-			l.File = ""
-			// An event listener's stdout carries the listener protocol, so it is never printed.
-			l.Printed = !spec.Listener || l.channel == "stderr"
-			continue
-		}
-		key := replicaLogKey(&spec, l.channel)
-		if path := s.replicaLogs.Get(key); path != "" && isReplica(&spec) {
-			l.File = path
-			l.Auto = true
-			continue
-		}
-		var err error
-		l.File, err = s.prepareAutoLog(&spec, *l.LogSpec, l.channel)
-		if err != nil {
-			return nil, fmt.Errorf("create log of %s: %w; choose another directory with [supervisord] childlogdir=, "+
-				"or set print_output=true, which needs none", spec.Name, err)
-		}
-		l.Auto = true
-		if isReplica(&spec) {
-			s.replicaLogs.Store(key, l.File)
-		}
-	}
-	return &spec, nil
+// An autoLog is a stream of a process whose log file the daemon names.
+type autoLog struct {
+	spec    *process.Spec
+	log     *process.LogSpec
+	channel event.Channel
 }
 
-// replicaLogKey returns the key of a log file in Supervisor.replicaLogs. It includes the file's owner, so that one
-// user's file does not pass to another.
-func replicaLogKey(spec *process.Spec, channel string) string {
-	key := spec.Namespec().String() + " " + channel
-	if owner := spec.Stdout.Owner; owner != nil { // Stdout and stderr always have the same owner.
+// streamsOf returns both streams of a process, whatever their files are.
+func streamsOf(spec *process.Spec) [2]autoLog {
+	return [2]autoLog{
+		{spec: spec, log: &spec.Stdout, channel: event.Stdout},
+		{spec: spec, log: &spec.Stderr, channel: event.Stderr},
+	}
+}
+
+// autoLogKey returns the key of a log in autoLogPaths. It includes the file's owner, so that one user's file does not
+// pass to another.
+func autoLogKey(name process.Namespec, channel string, owner *process.Owner) string {
+	key := name.String() + " " + channel
+	if owner != nil {
 		key += " " + strconv.Itoa(owner.UID)
 	}
 	return key
 }
 
-// newAutoLogPath returns a path NAME-CHANNEL---IDENTIFIER-xxxxxx.log in dir. The random part is long enough to be
-// unique without a look at the disk.
-func newAutoLogPath(dir, name, channel, identifier string) (string, error) {
-	prefix := fmt.Sprintf("%s-%s---%s-", name, channel, identifier)
+func (l autoLog) key() string { return autoLogKey(l.spec.Namespec(), l.channel.String(), l.log.Owner) }
+
+// autoLogPaths remembers the AUTO logs of the processes that do not exist now, by autoLogKey.
+type autoLogPaths struct {
+	// recent has the logs of the processes that were removed last.
+	recent recent.Map[string, string]
+	// inherited has the logs that an earlier daemon has left. Only New changes the map.
+	inherited map[string]string
+}
+
+// Get returns the path of a log, or "".
+func (p *autoLogPaths) Get(key string) string { return cmp.Or(p.recent.Get(key), p.inherited[key]) }
+
+// Store remembers the path of a log.
+func (p *autoLogPaths) Store(key, path string) { p.recent.Store(key, path) }
+
+// Snapshot returns all paths by their keys.
+func (p *autoLogPaths) Snapshot() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, p.inherited)
+	maps.Copy(all, p.recent.Snapshot())
+	return all
+}
+
+// resolveAutoLogs returns the spec with each log name AUTO replaced by a file. A process continues the files of the last
+// process with its name, and otherwise gets new ones. With print_output, such output is printed instead and no file is
+// created. The caller must hold mu.
+func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, error) {
+	if configured.Stdout.File != autoFile && configured.Stderr.File != autoFile {
+		return configured, nil
+	}
+	spec := *configured
+	for _, l := range streamsOf(&spec) {
+		if l.log.File != autoFile {
+			continue
+		}
+		if s.print != nil {
+			l.log.File = ""
+			// An event listener's stdout carries the listener protocol, so it is never printed.
+			l.log.Printed = !spec.Listener || l.channel == event.Stderr
+			continue
+		}
+		if path := s.findAutoLog(l); path != "" && s.prepareAutoLog(l, path) == nil {
+			continue
+		}
+		path, err := s.newAutoLogPath(l)
+		if err == nil {
+			err = s.prepareAutoLog(l, path)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("create log of %s: %w; choose another directory with [supervisord] childlogdir=, "+
+				"or set print_output=true, which needs none", spec.Name, err)
+		}
+	}
+	return &spec, nil
+}
+
+// findAutoLog returns the file that the last process with the same name has had for a log, or "".
+func (s *Supervisor) findAutoLog(l autoLog) string {
+	if predecessor, err := s.current.Load().find(l.spec.Namespec()); err == nil {
+		s.rememberAutoLogs(predecessor)
+	}
+	return s.earlierLogs.Get(l.key())
+}
+
+// rememberAutoLogs notes the AUTO logs of a process for its successor.
+func (s *Supervisor) rememberAutoLogs(m *proc) {
+	for _, l := range streamsOf(m.effectiveSpec) {
+		if l.log.Auto {
+			s.earlierLogs.Store(l.key(), l.log.File)
+		}
+	}
+}
+
+// newAutoLogPath returns a path NAME-CHANNEL---IDENTIFIER-xxxxxx.log. The random part is long enough to be unique
+// without a look at the disk.
+func (s *Supervisor) newAutoLogPath(l autoLog) (string, error) {
+	prefix := fmt.Sprintf("%s-%s---%s-", l.spec.Name, l.channel, s.daemon.Identifier)
 	if strings.Contains(prefix, "/") {
 		return "", fmt.Errorf("the file name %s*.log contains a slash", prefix)
 	}
-	return filepath.Join(cmp.Or(dir, os.TempDir()), fmt.Sprintf("%s%d.log", prefix, rand.Uint64())), nil
+	dir := cmp.Or(s.daemon.ChildLogDir, os.TempDir())
+	if hasLastingLogs(s.daemon, l.spec) {
+		prefix += lastingLogTag(s.deps.StateDir, l.spec.Group)
+		dir = cmp.Or(usableLastingLogDir(s.daemon), dir)
+	}
+	return filepath.Join(dir, fmt.Sprintf("%s%x.log", prefix, rand.Uint64())), nil
 }
 
-// createAutoLog creates an empty log file, unless the start of its process has already done so.
+// createAutoLog creates an empty log file, unless the file exists.
 func createAutoLog(path string, access logfile.Access) error {
 	file, err := safepath.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
@@ -97,18 +154,31 @@ func createAutoLog(path string, access logfile.Access) error {
 	return file.Close()
 }
 
-// prepareAutoLog creates an AUTO log file for a process and returns its path. A slow disk is not an error: the
+// mayOwnLog reports whether a file can be the log of a process: a regular file of the daemon's user or of log_owner,
+// which may be nil. Other users can put files and links into the folder, under names that they have seen there.
+func mayOwnLog(file fs.FileInfo, owner *process.Owner) bool {
+	uid := ownerOf(file)
+	return file.Mode().IsRegular() && (uid == os.Geteuid() || owner != nil && uid == owner.UID)
+}
+
+func ownerOf(file fs.FileInfo) int { return int(file.Sys().(*syscall.Stat_t).Uid) }
+
+// prepareAutoLog makes path the file of a log, and creates the file if it is missing. A slow disk is not an error: the
 // file is then created in the background. The start of the process opens the same path, so it waits for the disk
 // and reports a failure, as it does for a named log. The caller must hold mu.
-func (s *Supervisor) prepareAutoLog(spec *process.Spec, l process.LogSpec, channel string) (string, error) {
-	path, err := newAutoLogPath(s.daemon.ChildLogDir, spec.Name, channel, s.daemon.Identifier)
-	if err != nil {
-		return "", err
-	}
-	l.File = path
-	l.Auto = true
-	access := child.LogAccess(spec, &l, path, s.deps.Log.Logger)
-	return path, s.autoLogs.run(func() error { return createAutoLog(path, access) })
+func (s *Supervisor) prepareAutoLog(l autoLog, path string) error {
+	l.log.File = path
+	l.log.Auto = true
+	access, owner := child.LogAccess(l.spec, l.log, path, s.deps.Log.Logger), l.log.Owner
+	return s.autoLogs.run(func() error {
+		if err := createAutoLog(path, access); err != nil {
+			return err
+		}
+		if file, err := os.Lstat(path); err == nil && !mayOwnLog(file, owner) {
+			return fmt.Errorf("%s is not a regular file of this user", path)
+		}
+		return nil
+	})
 }
 
 // diskTimeout is how long the daemon waits for a disk to create a log file.

@@ -95,6 +95,7 @@ func (s *Supervisor) stage(validate func(*config.Config) error) error {
 	s.loaded.Store(newLoadedConfig(cfg))
 	s.forgetUnconfigured()
 	s.followReadTimes()
+	s.followOptOuts()
 	if s.deps.Reloaded != nil {
 		s.deps.Reloaded(cfg)
 	}
@@ -161,10 +162,15 @@ func (s *Supervisor) AddGroup(ctx context.Context, name string) error {
 	if err := s.CheckOwnedByFiles(name); err != nil && s.current.Load().named(name) == nil {
 		return err
 	}
-	defer s.announceUpdate(name)()
+	end := s.announceUpdate(name)
 	g, err := s.addGroup(ctx, name)
 	if err == nil && g != nil {
 		s.autostart(g.byPriority)
+	}
+	end()
+	// The announcement may undo a stop of the group, which the caller must not find in force afterwards.
+	if err == nil && s.deps.Remote != nil && s.deps.Remote.Managed(name) {
+		s.deps.Remote.AwaitDesiredState(ctx)
 	}
 	return err
 }
@@ -209,6 +215,11 @@ func (s *Supervisor) addGroup(ctx context.Context, name string) (*group, error) 
 // RemoveGroup deactivates a group. It returns ErrBadName, ErrStillRunning or ErrShuttingDown. Like every change
 // with several steps, the removal runs to completion once it has begun, even if ctx is canceled.
 func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
+	return s.removeGroup(ctx, name, s.resumeRemovedJobs)
+}
+
+// removeGroup deactivates a group, and passes its processes to removed, which runs with s.mu held.
+func (s *Supervisor) removeGroup(ctx context.Context, name string, removed func([]*proc)) error {
 	var procs []*proc
 	if g := s.current.Load().named(name); g != nil {
 		procs = g.procs
@@ -238,7 +249,7 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	s.releaseLogs(g.procs...)
 	s.syncSockets()
 	s.markRemoved(g.procs...)
-	s.resumeRemovedJobs(g.procs)
+	removed(g.procs)
 	s.forgetNumprocs(nil)
 	s.configRevision.Add(1)
 	s.publish(event.GroupRemoved{Group: name, By: caller.From(ctx)})
@@ -305,7 +316,7 @@ func (s *Supervisor) SetDisabled(ctx context.Context, program string, on bool) e
 			s.publish(event.ProcessDisabled{Info: m.Info(), Spec: m.startedSpec()})
 		default:
 			s.publish(event.ProcessEnabled{Info: m.Info(), Spec: m.startedSpec()})
-			if m.spec.Autostart && m.Info().State == process.Stopped && !s.deferStart(ctx, m) {
+			if s.Autostarts(m.spec) && m.Info().State == process.Stopped && !s.deferStart(ctx, m) {
 				_ = m.Actor.Start(ctx) // A failed start shows in the process state.
 			}
 		}

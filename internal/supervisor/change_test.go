@@ -103,7 +103,7 @@ func TestUpdateByHand(t *testing.T) {
 			if err := w.AddGroup(t.Context(), "b"); !errors.Is(err, ErrAlreadyAdded) {
 				t.Errorf("a second group: %v", err)
 			}
-			for _, err := range []error{w.StopProcess(ctx, ns("b"), true), w.RemoveGroup(ctx, "b"),
+			for _, err := range []error{w.StopProcess(ctx, byName, ns("b"), true), w.RemoveGroup(ctx, "b"),
 				w.AddGroup(t.Context(), "c"), w.AddGroup(t.Context(), "b")} {
 				if err != nil {
 					t.Error(err)
@@ -125,7 +125,7 @@ func TestRefusedRemovalLeavesTheGroupAsItWas(t *testing.T) {
 			if err := w.RemoveGroup(t.Context(), "g"); !errors.Is(err, ErrStillRunning) {
 				t.Fatalf("got %v", err)
 			}
-			if err := w.StartProcess(t.Context(), ns("g:a"), true); err != nil {
+			if err := w.StartProcess(t.Context(), byName, ns("g:a"), true); err != nil {
 				t.Errorf("the stopped process cannot be started any more: %v", err)
 			}
 		})
@@ -168,7 +168,7 @@ func TestQueries(t *testing.T) {
 			t.Errorf("Process: %+v, %v", p, err)
 		}
 		expect(t, "Programs", w.Programs(), []string{"a", "b", "x", "y"})
-		if err := w.StartProcess(t.Context(), ns("m:y"), false); err != nil {
+		if err := w.StartProcess(t.Context(), byName, ns("m:y"), false); err != nil {
 			t.Fatal(err)
 		}
 		var counted []string
@@ -214,7 +214,7 @@ func TestDisabledProgramStaysSoInANewGroup(t *testing.T) {
 	inWorldOfFile(t, section("p", "run"), func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
 		ctx := t.Context()
-		for _, err := range []error{w.SetDisabled(ctx, "p", true), w.StopProcess(ctx, ns("p"), true),
+		for _, err := range []error{w.SetDisabled(ctx, "p", true), w.StopProcess(ctx, byName, ns("p"), true),
 			w.RemoveGroup(ctx, "p"), w.AddGroup(t.Context(), "p")} {
 			if err != nil {
 				t.Fatal(err)
@@ -253,17 +253,17 @@ func TestSetNumprocs(t *testing.T) {
 			change(1, "[]", "[p:p_1 p:p_2 p:p_3]")
 			expectText(t, "obsolete processes run on", w.states(),
 				"p:p_0 RUNNING, p:p_1 RUNNING, p:p_2 RUNNING, p:p_3 RUNNING, q STOPPED")
-			_ = w.StopProcess(ctx, ns("p:p_3"), true)
+			_ = w.StopProcess(ctx, byName, ns("p:p_3"), true)
 			expectText(t, "one has stopped", w.states(), "p:p_0 RUNNING, p:p_1 RUNNING, p:p_2 RUNNING, q STOPPED")
 			change(2, "[]", "[p:p_2]")
-			_ = w.StopProcess(ctx, ns("p:p_1"), true)
-			_ = w.StopProcess(ctx, ns("p:p_2"), true)
+			_ = w.StopProcess(ctx, byName, ns("p:p_1"), true)
+			_ = w.StopProcess(ctx, byName, ns("p:p_2"), true)
 			expectText(t, "the one wanted again stays", w.states(), "p:p_0 RUNNING, p:p_1 STOPPED, q STOPPED")
-			if err := w.StartProcess(ctx, ns("p:p_1"), true); err != nil {
+			if err := w.StartProcess(ctx, byName, ns("p:p_1"), true); err != nil {
 				t.Errorf("it cannot be started: %v", err)
 			}
 
-			_ = w.StopProcess(ctx, ns("p:p_1"), true)
+			_ = w.StopProcess(ctx, byName, ns("p:p_1"), true)
 			w.events()
 			change(1, "[]", "[]") // The stopped process is removed at once.
 			expect(t, "events of shrinking", w.events(), []string{"REMOVED p_1"})
@@ -345,10 +345,13 @@ func TestChangesEndWithoutTheirClient(t *testing.T) {
 			return err
 		},
 			"p:p_0 STOPPED, p:p_1 STOPPED", "p:p_0 STOPPED"},
-		{"start", func(ctx context.Context, w *world) error { _, err := w.StartGroup(ctx, "p", false); return err },
+		{"start", func(ctx context.Context, w *world) error {
+			_, err := w.StartGroup(ctx, byName, "p", false)
+			return err
+		},
 			"p:p_0 STOPPED, p:p_1 STOPPED", "p:p_0 RUNNING, p:p_1 RUNNING"},
 		{"start with arguments", func(ctx context.Context, w *world) error {
-			return w.StartProcessArgs(ctx, ns("p:p_0"), "-x", false)
+			return w.StartProcessArgs(ctx, byName, ns("p:p_0"), "-x", false)
 		},
 			"p:p_0 STOPPED, p:p_1 STOPPED", "p:p_0 RUNNING, p:p_1 STOPPED"},
 	} {
@@ -367,7 +370,8 @@ func TestChangesEndWithoutTheirClient(t *testing.T) {
 					expectText(t, fmt.Sprint(c.name, " with a client that gives up after ", looks), w.states(), want)
 					for _, p := range w.Processes() {
 						if p.Info.State == process.Stopped {
-							if err := w.StartProcess(t.Context(), process.Namespec{Group: "p", Process: p.Info.Name},
+							if err := w.StartProcess(t.Context(), byName,
+								process.Namespec{Group: "p", Process: p.Info.Name},
 								true); err != nil {
 								t.Errorf("%s, %d looks: %s cannot be started any more: %v", c.name, looks, p.Info.Name,
 									err)
@@ -389,7 +393,8 @@ func TestObsoleteProcessBesideOtherChanges(t *testing.T) {
 			ctx := t.Context()
 			_, _, err := w.SetNumprocs(ctx, "p", 1)
 			w.mu.Lock() // Holding mu simulates a concurrent change.
-			errs := []error{err, w.StopProcess(ctx, ns("p:p_0"), true), w.StopProcess(ctx, ns("p:p_1"), true)}
+			errs := []error{err, w.StopProcess(ctx, byName, ns("p:p_0"), true),
+				w.StopProcess(ctx, byName, ns("p:p_1"), true)}
 			w.mu.Unlock()
 			_, _, err = w.SetNumprocs(ctx, "p", 1)
 			errs = append(errs, err, w.RemoveGroup(ctx, "p"))
@@ -418,7 +423,7 @@ func TestUpdateKeepsObsoleteProcess(t *testing.T) {
 				t.Fatalf("%+v, %v", changes, err)
 			}
 			if err := errors.Join(updateAll(ctx, w.Supervisor, changes),
-				w.StopProcess(ctx, ns("p:p_1"), true)); err != nil {
+				w.StopProcess(ctx, byName, ns("p:p_1"), true)); err != nil {
 				t.Fatal(err)
 			}
 			expectText(t, "states", w.states(), "p:p_0 STARTING, p:p_1 STOPPED")
@@ -454,7 +459,8 @@ func TestObsoleteProcessOfAnotherProgram(t *testing.T) {
 			_, _, fewer := w.SetNumprocs(t.Context(), "p", 1)
 			_, unread := w.Reread()
 			_, _, more := w.SetNumprocs(t.Context(), "q", 3)
-			if err := errors.Join(fewer, unread, more, w.StopProcess(t.Context(), ns("p:p_1"), true)); err != nil {
+			if err := errors.Join(fewer, unread, more,
+				w.StopProcess(t.Context(), byName, ns("p:p_1"), true)); err != nil {
 				t.Fatal(err)
 			}
 			expectText(t, "states", w.states(), "p:p_0 RUNNING, q:q_0 RUNNING, q:q_1 RUNNING, q:q_2 RUNNING")

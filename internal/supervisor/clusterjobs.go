@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
 // The cluster owns the schedule of a job (a process with a schedule) that has the QUORUM strategy. A user's
@@ -13,13 +13,13 @@ import (
 
 // withClusterSchedule wraps a start or stop operation, so that for a QUORUM job it also resumes or stops the
 // schedule on all nodes.
-func (s *Supervisor) withClusterSchedule(run bool, op operation) operation {
+func (s *Supervisor) withClusterSchedule(cmd intent.Command, run bool, op operation) operation {
 	return func(ctx context.Context, m *proc) (waitFunc, error) {
 		finish, err := op(ctx, m)
 		if isRejected(err) {
 			return finish, err
 		}
-		if failure := s.shareSchedules(ctx, run, m); failure != nil {
+		if failure := s.shareSchedules(ctx, cmd, run, m); failure != nil {
 			return nil, failure
 		}
 		return finish, err
@@ -27,18 +27,18 @@ func (s *Supervisor) withClusterSchedule(run bool, op operation) operation {
 }
 
 // shareSchedules resumes or stops the schedules of the QUORUM jobs in list on all nodes of the cluster.
-func (s *Supervisor) shareSchedules(ctx context.Context, run bool, list ...*proc) error {
+func (s *Supervisor) shareSchedules(ctx context.Context, cmd intent.Command, run bool, list ...*proc) error {
 	jobs := s.clusterJobs(list)
-	if len(jobs) == 0 || child.IsForCluster(ctx) {
+	if len(jobs) == 0 || cmd.IsFromCluster {
 		return nil
 	}
 	// A stop that stayed in this node's state file would override a later start on another node.
 	s.jobs.clearStops(jobs...)
-	if run || pendingRestart(ctx) != nil {
+	if run || cmd.Restart != nil {
 		s.deps.Leases.ResumeJobs(namespecsOf(jobs))
 		return nil
 	}
-	return s.deps.Leases.StopJobs(ctx, namespecsOf(jobs))
+	return s.deps.Leases.StopJobs(ctx, cmd, namespecsOf(jobs))
 }
 
 // clusterJobs returns the QUORUM jobs in list. It skips disabled jobs, because disabling applies to one node

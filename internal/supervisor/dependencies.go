@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
@@ -48,29 +50,41 @@ type RemoteStates interface {
 	Add(*dependency.Missing, process.Dependency) bool
 	// Managed reports whether only the cluster's Master may start the processes of a group.
 	Managed(group string) bool
+	// MayRetryHere reports whether this node is the one that may start a managed process again that is FATAL here.
+	MayRetryHere(process.Namespec) bool
+	// IsLeftToPeers reports whether the other nodes manage a group whose rules this node has lost to an error.
+	IsLeftToPeers(group string) bool
+	// Autostarts returns the effective value of the option autostart for a process of a configuration.
+	Autostarts(*config.Config, *process.Spec) bool
 	// DesiredState reports whether the cluster keeps the desired state of a process that is neither a job nor a replica,
 	// and whether a user has stopped that process.
 	DesiredState(process.Namespec) (isKept, isStopped bool)
+	// Book returns what the cluster knows of the starts and stops of a process.
+	Book(process.Namespec) intent.Book
 	// AwaitDesiredState waits until the cluster's desired state on disk reflects the earlier changes of processes.
 	AwaitDesiredState(context.Context)
 	// Sequence returns the position of a process in the start sequence of its group, or 0 if it has none.
 	Sequence(process.Namespec) int
 	// StoppingGroup announces that a client is about to stop a whole group, which may be the beginning of an update.
 	StoppingGroup(group string)
+	// StoppingSpreadGroup is like StoppingGroup for a stop that also reaches the members on other nodes.
+	StoppingSpreadGroup(group string)
+	// Stopping announces that a user's command is about to stop processes, whether or not they run.
+	Stopping(intent.Command, []process.Namespec)
 	// UpdatingGroup announces that processes of a group are about to be added or replaced. The cluster starts none of
 	// them before end is called.
 	UpdatingGroup(group string) (end func())
 }
 
 // statuses returns a function that looks up the state of a process. For a process that is stopped on this node,
-// the function prefers the cluster-wide state.
+// the function prefers the cluster-wide state, unless this node runs the process for itself.
 func (s *Supervisor) statuses(p *depGraph) dependency.StatusFunc {
 	if s.deps.Remote == nil {
 		return p.status
 	}
 	return func(i int) dependency.Status {
 		own := p.status(i)
-		if own.State.IsStopped() {
+		if own.State.IsStopped() && !s.runsForItself(p.procs[i]) {
 			if remote, known := s.deps.Remote.Status(p.procs[i].namespec()); known {
 				return remote
 			}
@@ -79,12 +93,18 @@ func (s *Supervisor) statuses(p *depGraph) dependency.StatusFunc {
 	}
 }
 
+// runsForItself reports whether this node starts its own copy of a process, whatever other nodes do. Their copies then
+// satisfy no dependency here.
+func (s *Supervisor) runsForItself(m *proc) bool {
+	return m.spec.Autostart && !m.isReplica() && !s.isManagedByMaster(m.spec.Group) && !m.Info().Disabled
+}
+
 // DependenciesSeen returns a channel that is closed when the first process with a dependency becomes active.
 func (s *Supervisor) DependenciesSeen() <-chan struct{} { return s.dependenciesSeen }
 
 // CheckNeeds makes all processes with dependencies check them again, for example after the cluster has changed.
 // Waiting processes may then start. A running process is restarted if a restart_with dependency on another node
-// is down, or has no RUNNING replica.
+// is down, has no RUNNING replica, or has restarted since the last call.
 func (s *Supervisor) CheckNeeds() {
 	for _, g := range s.current.Load().added() {
 		for _, m := range g.procs {
@@ -92,11 +112,7 @@ func (s *Supervisor) CheckNeeds() {
 				continue
 			}
 			m.CheckDependencies()
-			if m.Info().State == process.Running {
-				if missing := s.lostDependencies(m); missing.String() != "" {
-					m.restartWithDependency(restartWithKind(missing.HasEnded), "it needs "+missing.String())
-				}
-			}
+			s.followDependencies(m)
 		}
 	}
 }
@@ -145,7 +161,10 @@ func (s *Supervisor) findInGraph(m *proc) (p *depGraph, i int, active bool) {
 // checkNeeds returns the dependencies that m is waiting for. The actor of m calls it, so it reads only the
 // published state of other processes and never blocks.
 func (s *Supervisor) checkNeeds(m *proc) process.NeedsChecked {
+	m.dependencyRuns.mu.Lock()
+	defer m.dependencyRuns.mu.Unlock()
 	missing := s.missingDependencies(m, false)
+	m.dependencyRuns.seen = missing.Runs
 	return process.NeedsChecked{Missing: missing.String(), Culprit: missing.BlockedBy, Names: missing.Names()}
 }
 
@@ -224,6 +243,7 @@ func (s *Supervisor) findFlappingDependency(m *proc, pids map[*proc]int) string 
 // dependencies again, applies restart_with, and continues stops that were waiting for this process.
 func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	s.recordForcedStop(m, before, now)
+	m.noteFailure(before, now)
 	hasNewOutcome := before.Outcome != now.Outcome
 	// If the state has changed too, the state change event already carries the new values.
 	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased ||
@@ -232,7 +252,8 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	// STARTING is announced before the spawn. A restart has to know which replicas have a child already.
 	hasSpawned := now.State == process.Starting && before.PID == 0 && now.PID != 0 && m.isReplica()
 	isNews := waitChanged || replanned || hasSpawned || before.Version != now.Version ||
-		before.IsRejoining != now.IsRejoining || before.DelayedRun != now.DelayedRun
+		before.IsRejoining != now.IsRejoining || before.DelayedRun != now.DelayedRun ||
+		!before.IsStoppedAfterFailure && now.IsStoppedAfterFailure
 	// An outdated state would overwrite the newer state that the cluster has already received, such as FATAL
 	// after BACKOFF.
 	if s.deps.WaitChanged != nil && isNews && !m.IsOutdated(now) {
@@ -240,6 +261,10 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	}
 	if (hasNewOutcome || before.FirstOpenRun() != now.FirstOpenRun()) && !m.isRemoved.Load() {
 		s.jobs.recordRuns(s.work, m.spec, now)
+	}
+	hasStopped := isStopping(before) && !isStopping(now)
+	if hasStopped {
+		m.cancelClusterWait()
 	}
 	p, i, active := s.findInGraph(m)
 	if !active {
@@ -252,9 +277,9 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 		}
 		p.procs[e.To].CheckDependencies()
 	}
-	if isStopping(before) && !isStopping(now) {
+	if hasStopped {
 		for _, e := range p.Dependencies(i) {
-			p.releaseStop(e.To)
+			s.releaseStop(p.procs[e.To])
 		}
 	}
 }
@@ -301,13 +326,6 @@ func (p *depGraph) hasStoppingDependent(i int) bool {
 	})
 }
 
-// releaseStop continues the delayed stop of process i once none of its dependents is stopping.
-func (p *depGraph) releaseStop(i int) {
-	if info := p.procs[i].Info(); info.Needy && info.State == process.Stopping && !p.hasStoppingDependent(i) {
-		p.procs[i].DependentsStopped()
-	}
-}
-
 // storeGroups publishes a new set of groups that meets the same dependencies as the current set.
 func (s *Supervisor) storeGroups(set *groupSet) { close(s.current.Swap(set).outdated) }
 
@@ -316,8 +334,8 @@ func (s *Supervisor) storeGroups(set *groupSet) { close(s.current.Swap(set).outd
 func (s *Supervisor) replaceGroups(set *groupSet) {
 	s.storeGroups(set)
 	if p := s.currentGraph(); p != nil {
-		for i := range p.procs {
-			p.releaseStop(i)
+		for _, m := range p.procs {
+			s.releaseStop(m)
 		}
 		s.CheckNeeds()
 	}
@@ -359,11 +377,11 @@ func (s *Supervisor) startDependenciesExcept(ctx context.Context, m *proc, skip 
 	}
 }
 
-// stopOne stops a process. Its stop signal is delayed until two kinds of dependents have stopped: those with
-// restart_with, which stopOne restarts, and those that are already stopping. Each stop in the chain waits for
-// its own dependents, so that no process restarts too early.
-func (s *Supervisor) stopOne(ctx context.Context, m *proc) error {
-	return s.stopWithDependents(ctx, m, func(hold bool) error { return m.Stop(ctx, hold) })
+// stopOne stops a process. Its stop signal is delayed until three kinds of dependents have stopped: those with
+// restart_with, which stopOne restarts, those that are already stopping on any node, and those that ctx lists in
+// carrier.Stopping. Each stop in the chain waits for its own dependents, so that no process restarts too early.
+func (s *Supervisor) stopOne(ctx context.Context, cmd intent.Command, m *proc) error {
+	return s.stopWithDependents(ctx, m, func(hold bool) error { return m.Stop(ctx, cmd, hold) })
 }
 
 // stopWithDependents is like stopOne, but calls stop to stop the process itself. The argument hold says whether
@@ -371,10 +389,10 @@ func (s *Supervisor) stopOne(ctx context.Context, m *proc) error {
 func (s *Supervisor) stopWithDependents(ctx context.Context, m *proc, stop func(hold bool) error) error {
 	p, i, active := s.findInGraph(m)
 	if !active {
-		return stop(false)
+		return s.stopAfterCluster(ctx, m, false, stop)
 	}
 	restartWith := p.restartWithClosure(i)
-	if err := stop(p.mustWaitForDependents(i)); err != nil {
+	if err := s.stopAfterCluster(ctx, m, p.mustWaitForDependents(i), stop); err != nil {
 		return err
 	}
 	for _, user := range slices.Backward(restartWith) {
@@ -388,7 +406,7 @@ func (s *Supervisor) stopWithDependents(ctx context.Context, m *proc, stop func(
 	}
 	// The dependents may have exited before the stops that wait for them were registered.
 	for _, held := range append(restartWith, i) {
-		p.releaseStop(held)
+		s.releaseStop(p.procs[held])
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -57,7 +58,7 @@ startsecs=0
 depends_on=db
 `, nil)
 	s.Start()
-	if err := s.StartProcess(t.Context(), ns("web"), false); err != nil {
+	if err := s.StartProcess(t.Context(), intent.Command{}, ns("web"), false); err != nil {
 		t.Fatal(err)
 	}
 	waits(t, s, "web", "db (STARTING)")
@@ -99,7 +100,7 @@ depends_on=db
 `, nil)
 	s.Start()
 	waits(t, s, "web", "db (STARTING)")
-	if err := s.StopProcess(t.Context(), ns("db"), true); err != nil {
+	if err := s.StopProcess(t.Context(), intent.Command{}, ns("db"), true); err != nil {
 		t.Fatal(err)
 	}
 	waits(t, s, "web", "db (STOPPED)")
@@ -107,10 +108,10 @@ depends_on=db
 		t.Fatal(err)
 	}
 	waits(t, s, "web", "db (unknown)")
-	if err := s.StopProcess(t.Context(), ns("web"), true); err != nil {
+	if err := s.StopProcess(t.Context(), intent.Command{}, ns("web"), true); err != nil {
 		t.Fatal(err)
 	}
-	err := s.StartProcess(t.Context(), ns("web"), true)
+	err := s.StartProcess(t.Context(), intent.Command{}, ns("web"), true)
 	if !errors.Is(err, supervisor.ErrAbnormalTermination) || !strings.Contains(err.Error(), "db (unknown)") {
 		t.Errorf("the start ends with %v", err)
 	}
@@ -135,12 +136,12 @@ autostart=false
 depends_on=db
 `, nil)
 	s.Start()
-	if err := s.StartProcess(t.Context(), ns("web"), true); err != nil {
+	if err := s.StartProcess(t.Context(), intent.Command{}, ns("web"), true); err != nil {
 		t.Fatal(err)
 	}
 	supervisortest.Until(t, "web ignores signals", func() bool { _, err := os.Stat(s.Path("deaf")); return err == nil })
 	notes(t, s, 1)
-	if _, err := s.StopAll(t.Context(), false); err != nil {
+	if _, err := s.StopAll(t.Context(), intent.Command{}, false); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.States(); got != "db STOPPING, web STOPPING" {
@@ -164,7 +165,7 @@ func TestRestartWithThreeLevels(t *testing.T) {
 		traced("cron", "-", "depends_on=db"), nil)
 	s.Start()
 	for _, name := range []string{"web", "cron"} {
-		if err := s.StartProcess(t.Context(), ns(name), true); err != nil {
+		if err := s.StartProcess(t.Context(), intent.Command{}, ns(name), true); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -178,12 +179,12 @@ func TestRestartWithThreeLevels(t *testing.T) {
 		"web starts"}
 	for round := range 20 {
 		os.Remove(s.Path("trace"))
-		if err := s.StopProcess(t.Context(), ns("db"), true); err != nil {
+		if err := s.StopProcess(t.Context(), intent.Command{}, ns("db"), true); err != nil {
 			t.Fatal(err)
 		}
 		waits(t, s, "web", "api (STARTING)")
 		waits(t, s, "api", "db (STOPPED)")
-		if err := s.StartProcess(t.Context(), ns("db"), true); err != nil {
+		if err := s.StartProcess(t.Context(), intent.Command{}, ns("db"), true); err != nil {
 			t.Fatal(err)
 		}
 		s.Wait("web", process.Running)
@@ -227,7 +228,7 @@ stderr_logfile=NONE
 			return strings.Count(s.States(), "RUNNING") >= count
 		})
 	}
-	if _, err := s.StopAll(t.Context(), true); err != nil {
+	if _, err := s.StopAll(t.Context(), intent.Command{}, true); err != nil {
 		t.Fatal(err)
 	}
 	log := read(t, s.Path("main.log"))

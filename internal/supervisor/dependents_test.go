@@ -47,12 +47,12 @@ func TestStartWithFlappingDependencies(t *testing.T) {
 	}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		w.Start()
-		if err := w.StartProcess(t.Context(), ns("cache"), false); err != nil {
+		if err := w.StartProcess(t.Context(), byName, ns("cache"), false); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
 		result := make(chan error, 1)
-		go func() { result <- w.StartProcess(t.Context(), ns("web"), true) }()
+		go func() { result <- w.StartProcess(t.Context(), byName, ns("web"), true) }()
 		select {
 		case err := <-result:
 			if waits, ok := errors.AsType[*DependencyError](err); !ok || waits.BlockedBy != "db" {
@@ -78,7 +78,7 @@ func TestStartWithDependencyThatIsAlwaysReplaced(t *testing.T) {
 		w.Start()
 		ctx, cancel := context.WithTimeout(t.Context(), 5*flappingWait)
 		defer cancel()
-		err := w.StartProcess(ctx, ns("web"), true)
+		err := w.StartProcess(ctx, byName, ns("web"), true)
 		if waits, ok := errors.AsType[*DependencyError](err); !ok || waits.BlockedBy != "db" {
 			t.Errorf("got %v, want an error that names db", err)
 		}
@@ -100,7 +100,8 @@ func TestRestartWithCountsAfterFailure(t *testing.T) {
 		}
 		w.Start()
 		expectRestarts("the start", nil, 0)
-		err := errors.Join(w.StopProcess(t.Context(), ns("db"), true), w.StartProcess(t.Context(), ns("db"), true))
+		err := errors.Join(w.StopProcess(t.Context(), byName, ns("db"), true),
+			w.StartProcess(t.Context(), byName, ns("db"), true))
 		expectRestarts("a restart of db", err, 0)
 		expectRestarts("a crash of db", w.SignalProcess(t.Context(), ns("db"), syscall.SIGKILL), 1)
 	})

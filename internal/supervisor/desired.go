@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -79,23 +80,20 @@ func (s *Supervisor) updateDesired(change func(*DesiredState)) {
 	w.store.Save(next)
 }
 
-// ForCluster returns a context that marks requests as coming from the cluster. Such requests are not recorded
-// as desired state, because the cluster keeps its own.
-func ForCluster(ctx context.Context) context.Context {
-	return child.ForCluster(ctx)
-}
-
 // withDesiredState wraps a start or stop operation, so that an accepted request is recorded as the desired
-// state of the process. It rejects the start of a restart that a later stop has canceled.
-func (s *Supervisor) withDesiredState(run bool, op operation) operation {
+// state of the process. It rejects a start, and either half of a restart, that a later stop has overtaken.
+func (s *Supervisor) withDesiredState(cmd intent.Command, run bool, op commandOperation) operation {
 	return func(ctx context.Context, m *proc) (waitFunc, error) {
-		if run && m.isRestartCanceled(ctx) {
-			return nil, errRestartCanceled
+		switch refusal := s.admitStart(cmd, m); {
+		case refusal != nil && run:
+			return nil, refusal
+		case refusal != nil && cmd.IsRestart:
+			return nil, errStopOvertaken
 		}
-		finish, err := op(ctx, m)
-		if !isRejected(err) {
-			s.recordDesiredRun(ctx, run, m)
-			s.endStopsOfAll(ctx, m)
+		finish, err := op(ctx, cmd, m)
+		// A stop may have arrived during the operation, and must then keep the last word.
+		if !isRejected(err) && (s.admitStart(cmd, m) == nil || !run && !cmd.IsRestart) {
+			s.recordDesiredRun(ctx, cmd, run, m)
 		}
 		return finish, err
 	}
@@ -104,6 +102,9 @@ func (s *Supervisor) withDesiredState(run bool, op operation) operation {
 // isRejected reports whether err means that a start or stop request was not accepted. A request counts as
 // accepted if the process was already in the requested state, or if only the spawn failed, which is retried.
 func isRejected(err error) bool {
+	if errors.Is(err, errStopOvertaken) {
+		return true
+	}
 	var failed *child.SpawnError
 	return err != nil && !errors.Is(err, process.ErrAlreadyStarted) && !errors.Is(err, process.ErrNotRunning) &&
 		!errors.As(err, &failed)
@@ -111,44 +112,51 @@ func isRejected(err error) bool {
 
 // recordDesiredRun records whether the processes in list should run. For a request from the cluster, it clears
 // their desired state instead. The scheduler stores the desired state of replicas.
-func (s *Supervisor) recordDesiredRun(ctx context.Context, run bool, list ...*proc) {
+func (s *Supervisor) recordDesiredRun(ctx context.Context, cmd intent.Command, run bool, list ...*proc) {
+	if run && slices.ContainsFunc(list, s.endsStopOfAll) {
+		s.noteStart(ctx, cmd)
+	}
 	for _, m := range list {
+		if !run && !cmd.Stamp.IsZero() { // The stop may have had nothing to do.
+			s.logStop(cmd, m)
+		}
 		if m.isReplica() {
-			m.recordReplicaRequest(ctx, run)
+			m.recordReplicaRequest(ctx, cmd, run)
 		}
 	}
 	list = slices.DeleteFunc(slices.Clone(list), (*proc).isReplica)
 	// The stop of a restart counts as "run", because a start follows, possibly after an in-place upgrade.
-	if restart := pendingRestart(ctx); restart != nil && !run {
-		run = true
-		for _, m := range list {
-			restart.covered.Store(m.namespec(), true)
-		}
-	}
+	run = run || cmd.Restart != nil
 	for _, m := range list {
 		if !run {
-			m.lastStop.Store(&stopRequest{by: caller.From(ctx), isPersisted: !child.IsForCluster(ctx)})
+			m.lastStop.Store(&stopRequest{by: caller.From(ctx), via: cmd.Via, isPersisted: !cmd.IsFromCluster})
 		}
 		m.stopRequested.Store(!run)
 	}
-	if child.IsForCluster(ctx) {
+	s.mirrorStops(list...)
+	if !run {
+		s.deps.Records.AwaitWrites()
+	}
+	if cmd.IsFromCluster {
 		s.forgetDesired(list...)
 		return
 	}
-	s.jobs.setStopped(!run, list...)
-	hasManaged := false
+	s.jobs.setStopped(cmd, !run, list...)
 	s.updateDesired(func(w *DesiredState) {
 		for _, m := range list {
 			switch isKept, _ := s.lookupClusterDesired(m.spec); {
 			case isKept:
-				hasManaged = true
 				delete(w.Processes, m.namespec().String())
 			case !m.isRemoved.Load():
 				w.Processes[m.namespec().String()] = DesiredProcess{Run: run, Args: m.Info().ExtraArgs}
 			}
 		}
 	})
-	if hasManaged {
+	isManaged := func(m *proc) bool {
+		isKept, _ := s.lookupClusterDesired(m.spec)
+		return isKept
+	}
+	if (!run || s.desired != nil) && slices.ContainsFunc(list, isManaged) {
 		s.deps.Remote.AwaitDesiredState(ctx)
 	}
 }
@@ -198,6 +206,7 @@ func (s *Supervisor) markRemoved(list ...*proc) {
 	for _, m := range list {
 		m.isRemoved.Store(true)
 	}
+	s.mirrorStops(list...)
 	s.forgetDesired(list...)
 }
 
@@ -241,9 +250,6 @@ func (s *Supervisor) forgetRemoved() {
 	// A replicated job needs its next run for catch_up when the Master assigns it to this node again.
 	isGoneForGood := func(name string) bool { return gone(name) && !active.isReplicaName(process.ParseNamespec(name)) }
 	s.jobs.drop(isGoneForGood)
-	s.jobs.changeStopsOfAll(func(stops map[string]StopOfAll) {
-		maps.DeleteFunc(stops, func(name string, _ StopOfAll) bool { return isGoneForGood(name) })
-	})
 	s.updateDesired(func(w *DesiredState) {
 		maps.DeleteFunc(w.Processes, func(name string, _ DesiredProcess) bool { return gone(name) })
 	})
@@ -271,7 +277,7 @@ func (s *Supervisor) startsWithDaemon(spec *process.Spec) bool {
 	if desired, isRecorded := s.lookupDesired(spec); isRecorded && (!desired.Run || spec.Schedule == "") {
 		return desired.Run
 	}
-	return spec.Autostart
+	return s.Autostarts(spec)
 }
 
 // withDesiredNumprocs returns cfg with the process counts that users have requested. It drops requests that are

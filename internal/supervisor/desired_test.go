@@ -44,49 +44,51 @@ func TestWishes(t *testing.T) {
 		{"nothing", func(context.Context, *world) error { return nil }, "", "off STOPPED, on RUNNING, pool:0 RUNNING",
 			0},
 		{"a stop", func(ctx context.Context, w *world) error {
-			return w.StopProcess(ctx, ns("on"), true)
+			return w.StopProcess(ctx, byName, ns("on"), true)
 		}, "", "off STOPPED, on STOPPED, pool:0 RUNNING", 1},
 		{"the host ends", func(ctx context.Context, w *world) error { return w.StopForHost(ctx) }, "",
 			"off STOPPED, on RUNNING, pool:0 RUNNING", 0},
 		{"a start", func(ctx context.Context, w *world) error {
-			return w.StartProcess(ctx, ns("off"), true)
+			return w.StartProcess(ctx, byName, ns("off"), true)
 		}, "", "off RUNNING, on RUNNING, pool:0 RUNNING", 1},
 		{"a stop and a start", func(ctx context.Context, w *world) error {
-			return errors.Join(w.StopProcess(ctx, ns("on"), true), w.StartProcess(ctx, ns("on"), true))
+			return errors.Join(w.StopProcess(ctx, byName, ns("on"), true), w.StartProcess(ctx, byName, ns("on"), true))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
 		{"all are stopped", func(ctx context.Context, w *world) error {
-			_, err := w.StopAll(ctx, true)
+			_, err := w.StopAll(ctx, byName, true)
 			return err
 		}, "", "off STOPPED, on STOPPED, pool:0 STOPPED", 1},
 		{"a user stops all that he has", func(ctx context.Context, w *world) error {
-			_, err := w.StopAll(caller.With(ctx, caller.Caller{User: "alice", Programs: "pool:*"}), true)
+			_, err := w.StopAll(caller.With(ctx, caller.Caller{User: "alice", Programs: "pool:*"}), byName, true)
 			return err
 		}, "", "off STOPPED, on RUNNING, pool:0 STOPPED", 1},
 		{"a user starts a group that he has not", func(ctx context.Context, w *world) error {
-			_, err := w.StartGroup(caller.With(ctx, caller.Caller{User: "alice", Programs: "pool:*"}), "off", true)
+			_, err := w.StartGroup(caller.With(ctx, caller.Caller{User: "alice", Programs: "pool:*"}), byName,
+				"off", true)
 			return err
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 0},
 		{"a start that is refused", func(ctx context.Context, w *world) error {
 			err := w.SetDisabled(ctx, "off", true)
-			if started := w.StartProcess(ctx, ns("off"), true); !errors.Is(started, process.ErrDisabled) {
+			if started := w.StartProcess(ctx, byName, ns("off"), true); !errors.Is(started, process.ErrDisabled) {
 				return started
 			}
 			return err
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 0},
 		{"a group is started", func(ctx context.Context, w *world) error {
-			_, err := w.StartGroup(ctx, "off", true)
+			_, err := w.StartGroup(ctx, byName, "off", true)
 			return err
 		}, "", "off RUNNING, on RUNNING, pool:0 RUNNING", 1},
 		{"the cluster stops what a user has started", func(ctx context.Context, w *world) error {
-			return errors.Join(w.StartProcess(ctx, ns("off"), true), w.StopProcess(ForCluster(ctx), ns("on"), true),
-				w.StopProcess(ForCluster(ctx), ns("off"), true))
+			return errors.Join(w.StartProcess(ctx, byName, ns("off"), true),
+				w.StopProcess(ctx, fromCluster, ns("on"), true),
+				w.StopProcess(ctx, fromCluster, ns("off"), true))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
 		{"a program is disabled and enabled", func(ctx context.Context, w *world) error {
-			return errors.Join(w.SetDisabled(ctx, "on", true), w.StopProcess(ctx, ns("on"), true),
+			return errors.Join(w.SetDisabled(ctx, "on", true), w.StopProcess(ctx, byName, ns("on"), true),
 				w.SetDisabled(ctx, "on", false))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
 		{"a group is removed", func(ctx context.Context, w *world) error {
-			return errors.Join(w.StopProcess(ctx, ns("on"), true), w.RemoveGroup(ctx, "on"))
+			return errors.Join(w.StopProcess(ctx, byName, ns("on"), true), w.RemoveGroup(ctx, "on"))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
 		{"more processes", func(ctx context.Context, w *world) error {
 			_, _, err := w.SetNumprocs(ctx, "pool", 2)
@@ -99,7 +101,7 @@ func TestWishes(t *testing.T) {
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 2},
 		{"more processes, and the group is removed", func(ctx context.Context, w *world) error {
 			_, _, err := w.SetNumprocs(ctx, "pool", 2)
-			_, stopped := w.StopGroup(ctx, "pool", true)
+			_, stopped := w.StopGroup(ctx, byName, "pool", true)
 			return errors.Join(err, stopped, w.RemoveGroup(ctx, "pool"))
 		}, "", "off STOPPED, on RUNNING, pool:0 RUNNING", 4},
 		{"more processes, and then the file has another number", func(ctx context.Context, w *world) error {
@@ -150,7 +152,7 @@ func TestWishedArguments(t *testing.T) {
 			func(d *Deps) { d.Desired = memory }, func(t *testing.T, w *world) {
 				w.Start()
 				if !started {
-					if err := w.StartProcessArgs(t.Context(), ns("p"), "--fast", true); err != nil {
+					if err := w.StartProcessArgs(t.Context(), byName, ns("p"), "--fast", true); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -182,7 +184,7 @@ func TestWishForARemovedProcess(t *testing.T) {
 				if err := change(); err != nil {
 					t.Fatal(err)
 				}
-				w.recordDesiredRun(ctx, false, m)
+				w.recordDesiredRun(ctx, byName, false, m)
 				if m, _ = w.current.Load().find(ns("a")); m.Info().NextRun.IsZero() || w.jobs.get("a").Stopped ||
 					len(wishes.Processes) > 0 {
 					t.Errorf("next run %v, %v, wishes %v", m.Info().NextRun, w.jobs.get("a"), wishes.Processes)

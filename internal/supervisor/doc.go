@@ -23,7 +23,8 @@
 //   - change.go, update.go, roll.go, plan.go, numprocs.go: configuration changes.
 //   - replicas*.go: the Master's orders for replicas, users' requests for them, and their replacement in place.
 //   - appcontrol.go: pausing all processes of an app, and waiting for their end.
-//   - dependencies.go: depends_on and restart_with.
+//   - dependencies.go, dependencyruns.go, clusterwait.go: depends_on and restart_with.
+//   - filechanges.go: restart_on_change.
 //   - desired.go, jobs.go, clusterjobs.go, resume.go: persisted user requests and schedules.
 //   - trial*.go, stops.go: health-checked changes for roll-outs.
 //   - logs.go, autolog.go, rotations.go, tap.go: the output of programs.

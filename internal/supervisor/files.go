@@ -2,22 +2,16 @@ package supervisor
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
 	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/access/listener"
-	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
-	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
 // maxPIDLength is an upper bound for the number of characters in a pid file.
@@ -62,71 +56,6 @@ func startsWith(path string, text []byte) bool {
 	head := make([]byte, len(text))
 	_, err = io.ReadFull(file, head)
 	return err == nil && bytes.Equal(head, text)
-}
-
-// ClearChildLogs removes the AUTO log files, and their backups, that a daemon with the given identifier created
-// in dir. It removes only files that belong to the current user or to one of owners (see LogOwners), because by
-// default all daemons of a host share the temporary directory. It returns an error for each file that it could
-// not remove. It waits at most cleanupTimeout, so that a hanging disk does not block the daemon's start.
-func ClearChildLogs(dir, identifier string, owners ...int) []error {
-	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
-	defer cancel()
-	done := make(chan []error, 1)
-	go func() { done <- clearChildLogs(ctx, dir, identifier, owners) }()
-	select {
-	case failed := <-done:
-		return failed
-	case <-ctx.Done():
-		return []error{fmt.Errorf("could not clear childlog dir: %s: %w", dir, logfile.ErrDiskStuck)}
-	}
-}
-
-// cleanupTimeout is how long the daemon's start waits for the removal of old AUTO logs.
-const cleanupTimeout = 5 * time.Second
-
-// clearChildLogs does the work of ClearChildLogs. It removes nothing if ctx ends before dir is listed, because the
-// list may then include the logs of running programs.
-func clearChildLogs(ctx context.Context, dir, identifier string, owners []int) []error {
-	auto := regexp.MustCompile(`^.+?---` + regexp.QuoteMeta(identifier) + `-\S+\.log\.?\d{0,4}`)
-	owners = append(owners, os.Geteuid())
-	entries, err := os.ReadDir(dir)
-	if err == nil {
-		err = ctx.Err()
-	}
-	if err != nil {
-		return []error{fmt.Errorf("could not clear childlog dir: %w", err)}
-	}
-	var failed []error
-	for _, e := range entries {
-		if !auto.MatchString(e.Name()) || !slices.Contains(owners, ownerOf(e)) {
-			continue
-		}
-		if err := safepath.Remove(filepath.Join(dir, e.Name())); err != nil {
-			failed = append(failed, fmt.Errorf("could not clean up childlog: %w", err))
-		}
-	}
-	return failed
-}
-
-// ownerOf returns the uid of a file's owner, or -1 if the file has disappeared.
-func ownerOf(e fs.DirEntry) int {
-	info, err := e.Info()
-	if err != nil {
-		return -1
-	}
-	return int(info.Sys().(*syscall.Stat_t).Uid)
-}
-
-// LogOwners returns the uids that the log_owner options of the configuration name.
-func LogOwners(cfg *config.Config) (users []int) {
-	for _, g := range cfg.Groups {
-		for _, spec := range g.Specs {
-			if owner := spec.Stdout.Owner; owner != nil { // Stdout and stderr always have the same owner.
-				users = append(users, owner.UID)
-			}
-		}
-	}
-	return users
 }
 
 // MaintainPIDFile refreshes the modification time of the pid file, so that cleaners of temporary files keep it.

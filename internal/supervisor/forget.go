@@ -7,12 +7,15 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// releaseLogs marks the log timestamps of removed processes for cleanup. The log files are not deleted.
+// releaseLogs marks the log timestamps of removed processes for cleanup. The log files stay for their successors.
 func (s *Supervisor) releaseLogs(list ...*proc) {
 	for _, m := range list {
+		s.rememberAutoLogs(m)
+		// The logs of a former replica can still be read, and a process that is configured continues its logs.
+		isGone := !m.isReplica() && !s.loaded.Load().hasProcess(m.namespec())
 		for _, log := range []*process.LogSpec{&m.effectiveSpec.Stdout, &m.effectiveSpec.Stderr} {
 			for _, path := range log.Files() {
-				if log.Auto && path == log.File && !m.isReplica() { // No process gets this random name again.
+				if log.Auto && path == log.File && isGone {
 					s.deps.Marks.Discard(path)
 				} else {
 					s.deps.Marks.Release(path)
@@ -20,6 +23,13 @@ func (s *Supervisor) releaseLogs(list ...*proc) {
 			}
 		}
 	}
+}
+
+// hasProcess reports whether the configuration has a process, or a program that can have a replica of that name.
+func (l *loadedConfig) hasProcess(ns process.Namespec) bool {
+	g, isConfigured := l.Group(ns.Group)
+	return isConfigured && (g.Template(ns.Process) != nil ||
+		slices.ContainsFunc(g.Specs, func(spec *process.Spec) bool { return spec.Name == ns.Process }))
 }
 
 // forgetUnconfigured drops what is remembered about the jobs and apps that are neither active nor configured. The
@@ -31,9 +41,7 @@ func (s *Supervisor) forgetUnconfigured() {
 		if _, err := active.find(ns); err == nil || active.isReplicaName(ns) {
 			return false
 		}
-		g, isConfigured := loaded.Group(ns.Group)
-		return !isConfigured || g.Template(ns.Process) == nil &&
-			!slices.ContainsFunc(g.Specs, func(spec *process.Spec) bool { return spec.Name == ns.Process })
+		return !loaded.hasProcess(ns)
 	})
 	if system, isReal := s.deps.Spawner.(*child.System); isReal {
 		system.ForgetApps(func(name string) bool {

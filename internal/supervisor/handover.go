@@ -2,9 +2,10 @@ package supervisor
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 
+	"github.com/supvisors/supvisors/internal/intent"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -19,34 +20,33 @@ type pendingStart struct {
 	cause    process.Cause
 	canceled atomic.Bool // canceled is set when the start will not happen.
 	reserved reservation // reserved has the replicas that a restart has stopped.
-	covered  sync.Map    // covered is the set of namespecs whose stop a restart has recorded.
 }
 
-// isPending reports whether the start is still expected. d may be nil.
-func (d *pendingStart) isPending() bool { return d != nil && !d.canceled.Load() }
+// IsPending implements intent.Restart. d may be nil.
+func (d *pendingStart) IsPending() bool { return d != nil && !d.canceled.Load() }
 
 func newPendingStart(ctx context.Context) *pendingStart {
 	kind, reason := caller.Reason(ctx)
 	return &pendingStart{cause: process.Cause{By: caller.From(ctx), Why: reason, Kind: kind}}
 }
 
-type forRestart struct{}
-
-// ForRestart returns a context that marks stops as the first half of a restart. The caller must call done after
+// ForRestart returns cmd as a restart, whose stops are the first half. The caller must call done after
 // the last start, or when it gives up. If another request stops a process between the two halves, its start fails
 // with ErrAbnormalTermination. Held replicas restart in place, at the latest when done is called.
-func ForRestart(ctx context.Context) (_ context.Context, done func()) {
-	return withPendingRestart(ctx, newPendingStart(ctx))
+func ForRestart(ctx context.Context, cmd intent.Command) (_ intent.Command, done func()) {
+	cmd.IsRestart = true
+	return withPendingRestart(ctx, carrier.Stamped(cmd), newPendingStart(ctx))
 }
 
 // forReplacement is like ForRestart for the stops of an update. If an in-place upgrade interrupts the update, the new
 // binary starts the old processes again.
-func forReplacement(ctx context.Context) (_ context.Context, done func()) {
-	return withPendingRestart(ctx, newPendingStart(caller.WithUpdateReason(ctx)))
+func forReplacement(ctx context.Context) (_ intent.Command, done func()) {
+	return withPendingRestart(ctx, intent.Command{}, newPendingStart(caller.WithUpdateReason(ctx)))
 }
 
-func withPendingRestart(ctx context.Context, d *pendingStart) (_ context.Context, done func()) {
-	return context.WithValue(ctx, forRestart{}, d), func() {
+func withPendingRestart(ctx context.Context, cmd intent.Command, d *pendingStart) (_ intent.Command, done func()) {
+	cmd.Restart = d
+	return cmd, func() {
 		// If ctx was canceled, an upgrade may have interrupted the restart, so the starts stay pending.
 		if ctx.Err() != context.Canceled {
 			d.canceled.Store(true)
@@ -55,9 +55,9 @@ func withPendingRestart(ctx context.Context, d *pendingStart) (_ context.Context
 	}
 }
 
-// pendingRestart returns the start that ForRestart stored in ctx, or nil if ctx is not for a restart.
-func pendingRestart(ctx context.Context) *pendingStart {
-	d, _ := ctx.Value(forRestart{}).(*pendingStart)
+// pendingRestart returns the start that ForRestart has given to cmd, or nil if cmd is no restart.
+func pendingRestart(cmd intent.Command) *pendingStart {
+	d, _ := cmd.Restart.(*pendingStart)
 	return d
 }
 
@@ -80,7 +80,7 @@ func (s *Supervisor) deferStart(ctx context.Context, m *proc) bool {
 // none.
 func (m *proc) savePendingStart(saved *child.Saved) *process.Cause {
 	d := m.pendingStart.Load()
-	if !d.isPending() || saved.Memory.State.IsRunning() {
+	if !d.IsPending() || saved.Memory.State.IsRunning() {
 		return nil
 	}
 	return &d.cause

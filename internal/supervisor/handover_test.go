@@ -38,15 +38,15 @@ func TestUpgradeAmidStarts(t *testing.T) {
 			return err
 		}, strings.Replace(all, "g:job", "g:3 RUNNING, g:4 RUNNING, g:5 RUNNING, g:job", 1)},
 		{"a group is started", many("autostart=false"), "", func(ctx context.Context, w *world) error {
-			return result(w.StartGroup(ctx, "g", false))
+			return result(w.StartGroup(ctx, byName, "g", false))
 		}, all},
 		{"all are started", many("autostart=false"), "",
-			func(ctx context.Context, w *world) error { return result(w.StartAll(ctx, false)) }, all},
+			func(ctx context.Context, w *world) error { return result(w.StartAll(ctx, byName, false)) }, all},
 		{"a program is enabled", many(), "", func(ctx context.Context, w *world) error {
 			if err := w.SetDisabled(ctx, "p", true); err != nil {
 				return err
 			}
-			if _, err := w.StopGroup(ctx, "g", true); err != nil {
+			if _, err := w.StopGroup(ctx, byName, "g", true); err != nil {
 				return err
 			}
 			w.spawner.spawned = w.DeferStarts
@@ -88,14 +88,14 @@ func TestUpgradeAmidRestart(t *testing.T) {
 	inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
 		time.Sleep(2 * time.Second)
-		ctx, done := ForRestart(t.Context())
+		restart, done := ForRestart(t.Context(), byName)
 		for _, name := range []string{"a", "b", "c"} {
-			if err := w.StopProcess(ctx, ns(name), false); err != nil {
+			if err := w.StopProcess(t.Context(), restart, ns(name), false); err != nil {
 				t.Fatal(err)
 			}
 		}
-		_ = w.StopProcess(t.Context(), ns("c"), false) // Process c is already stopping for the restart.
-		if err := w.StopProcess(t.Context(), ns("d"), true); err != nil {
+		_ = w.StopProcess(t.Context(), byName, ns("c"), false) // Process c is already stopping for the restart.
+		if err := w.StopProcess(t.Context(), byName, ns("d"), true); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
@@ -116,15 +116,15 @@ func TestUpgradeAmidOverlappingRestarts(t *testing.T) {
 	inWorldOfFile(t, section("a", "run")+section("b", "run"), func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
 		time.Sleep(2 * time.Second)
-		first, finishFirst := ForRestart(t.Context())
-		second, finishSecond := ForRestart(t.Context())
+		first, finishFirst := ForRestart(t.Context(), byName)
+		second, finishSecond := ForRestart(t.Context(), byName)
 		defer finishSecond()
-		if err := errors.Join(w.StopProcess(first, ns("a"), true),
-			w.StopProcess(t.Context(), ns("b"), true)); err != nil {
+		if err := errors.Join(w.StopProcess(t.Context(), first, ns("a"), true),
+			w.StopProcess(t.Context(), byName, ns("b"), true)); err != nil {
 			t.Fatal(err)
 		}
 		for _, name := range []string{"a", "b"} {
-			if err := w.StopProcess(second, ns(name), true); !errors.Is(err, process.ErrNotRunning) {
+			if err := w.StopProcess(t.Context(), second, ns(name), true); !errors.Is(err, process.ErrNotRunning) {
 				t.Fatalf("second stop of %s: got %v, want %v", name, err, process.ErrNotRunning)
 			}
 		}
@@ -141,9 +141,10 @@ func TestUpgradeAmidOverlappingRestarts(t *testing.T) {
 // until the new binary starts it.
 func TestRestartTakesOverAutostart(t *testing.T) {
 	inWorldOfFile(t, section("a", "run")+section("b", "run"), func(t *testing.T, w *world, _ func(string)) {
-		ctx, done := ForRestart(t.Context())
+		restart, done := ForRestart(t.Context(), byName)
 		defer done()
-		w.spawner.spawned = func() { _ = w.StopProcess(ctx, ns("b"), false) } // The error says that b does not run.
+		// The error says that b does not run.
+		w.spawner.spawned = func() { _ = w.StopProcess(t.Context(), restart, ns("b"), false) }
 		w.Start()
 		time.Sleep(2 * time.Second)
 		expectText(t, "states before the upgrade", w.states(), "a RUNNING, b STOPPED")
@@ -165,12 +166,12 @@ func TestUpgradeAmidRestartOfJob(t *testing.T) {
 		memory := &jobKeeper{}
 		w.deps.Jobs, w.jobs.store = memory, memory
 		w.Start()
-		if err := errors.Join(w.StopProcess(t.Context(), ns("job"), true),
-			w.StartProcess(t.Context(), ns("user"), true)); err != nil {
+		if err := errors.Join(w.StopProcess(t.Context(), byName, ns("job"), true),
+			w.StartProcess(t.Context(), byName, ns("user"), true)); err != nil {
 			t.Fatal(err)
 		}
-		ctx, done := ForRestart(t.Context())
-		if err := w.StopProcess(ctx, ns("job"), false); err != nil {
+		restart, done := ForRestart(t.Context(), byName)
+		if err := w.StopProcess(t.Context(), restart, ns("job"), false); err != nil {
 			t.Fatal(err)
 		}
 		w.DeferStarts()

@@ -59,10 +59,10 @@ func TestRequestsEndProgramWithHungLog(t *testing.T) {
 		want    string
 	}{
 		"stop": {want: "web STOPPED", request: func(t *testing.T, w *world) error {
-			return w.StopProcess(t.Context(), ns("web"), true)
+			return w.StopProcess(t.Context(), byName, ns("web"), true)
 		}},
 		"stop all": {want: "web STOPPED", request: func(t *testing.T, w *world) error {
-			_, err := w.StopAll(t.Context(), true)
+			_, err := w.StopAll(t.Context(), byName, true)
 			return err
 		}},
 		"signal": {want: "web EXITED", request: func(t *testing.T, w *world) error {
@@ -97,8 +97,8 @@ func TestRestartWaitsForHungLog(t *testing.T) {
 	withHungLog(t, func(t *testing.T, w *world, thaw func() string) {
 		err := w.WriteStdin(t.Context(), ns("web"), []byte(", last"))
 		synctest.Wait()
-		err = errors.Join(err, w.StopProcess(t.Context(), ns("web"), true),
-			w.StartProcess(t.Context(), ns("web"), false))
+		err = errors.Join(err, w.StopProcess(t.Context(), byName, ns("web"), true),
+			w.StartProcess(t.Context(), byName, ns("web"), false))
 		if err != nil {
 			t.Error(err)
 		}

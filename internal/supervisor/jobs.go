@@ -1,11 +1,13 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -13,21 +15,23 @@ import (
 // Jobs is the state of scheduled processes that persists across daemon restarts, keyed by namespec.
 type Jobs struct {
 	Jobs map[string]Job `json:"jobs"`
-	// StopsOfAll records the jobs and replicas that "stop all" has stopped, including the replicas of services.
-	// Releases up to 0.6 drop it.
-	StopsOfAll map[string]StopOfAll `json:"stops_of_all,omitempty"`
+	legacyJobs
 }
 
 // Job is the persistent state of one scheduled process.
 type Job struct {
 	// Stopped is true if a user has stopped the job. The job does not run until it is started again.
 	Stopped bool `json:"stopped,omitempty"`
+	// IsStoppedByAll is true if only "stop all" has stopped the job. Without restore_state, that ends with the daemon.
+	IsStoppedByAll bool `json:"stopped_by_all,omitempty"`
 	// Due is the time of the next run. It shows a restarted daemon which runs it has missed.
 	Due time.Time `json:"due,omitzero"`
 	// Schedule is the schedule expression from which Due was computed.
 	Schedule string `json:"schedule,omitempty"`
 	// Outcome is set if the last run has failed or was missed. After a success, it has only the run times.
 	Outcome process.Outcome `json:"outcome,omitzero"`
+	// LastSuccess is when the last successful run ended, in Unix seconds, or 0.
+	LastSuccess int64 `json:"last_success,omitempty"`
 }
 
 // JobStore persists the state of scheduled processes.
@@ -44,22 +48,21 @@ const saveInterval = time.Second
 type jobs struct {
 	store JobStore
 
-	mu         sync.Mutex
-	byName     map[string]Job
-	stopsOfAll map[string]StopOfAll
-	dirty      bool // dirty is true if the maps have unsaved changes.
-	saving     bool // saving is true while saveLoop runs.
+	mu     sync.Mutex
+	byName map[string]Job
+	dirty  bool // dirty is true if byName has unsaved changes.
+	saving bool // saving is true while saveLoop runs.
+	// hasDeferred is true if byName has changes that can wait for the next save.
+	hasDeferred bool
 
 	// writing serializes the calls of save. It is acquired before mu.
 	writing lock
 }
 
 func loadJobs(memory JobStore) *jobs {
-	j := &jobs{store: memory, writing: newLock(), byName: map[string]Job{}, stopsOfAll: map[string]StopOfAll{}}
+	j := &jobs{store: memory, writing: newLock(), byName: map[string]Job{}}
 	if memory != nil {
-		stored := memory.LoadJobs()
-		maps.Copy(j.byName, stored.Jobs)
-		maps.Copy(j.stopsOfAll, stored.StopsOfAll)
+		maps.Copy(j.byName, memory.LoadJobs().Jobs)
 	}
 	return j
 }
@@ -82,13 +85,19 @@ func (j *jobs) get(name string) Job {
 	return j.byName[name]
 }
 
-// setStopped records and saves whether a user has stopped the jobs in list.
-func (j *jobs) setStopped(stopped bool, list ...*proc) {
+// setStopped records and saves whether a user has stopped the jobs in list. A stop by name or group outlasts a "stop
+// all", whichever comes first.
+func (j *jobs) setStopped(cmd intent.Command, stopped bool, list ...*proc) {
 	j.mu.Lock()
 	for _, m := range list {
 		name := m.namespec().String()
-		if m.spec.Schedule != "" && !m.isRemoved.Load() && j.byName[name].Stopped != stopped {
-			j.set(name, Job{Stopped: stopped})
+		switch job := j.byName[name]; {
+		case m.spec.Schedule == "" || m.isRemoved.Load():
+		case job.Stopped != stopped:
+			j.set(name, Job{Stopped: stopped, IsStoppedByAll: stopped && cmd.IsStopOfAll(), LastSuccess: job.LastSuccess})
+		case !cmd.IsStopOfAll():
+			job.IsStoppedByAll = false
+			j.set(name, job)
 		}
 	}
 	j.mu.Unlock()
@@ -100,7 +109,7 @@ func (j *jobs) clearStops(list ...*proc) {
 	j.mu.Lock()
 	for _, m := range list {
 		if name := m.namespec().String(); j.byName[name].Stopped {
-			j.set(name, Job{})
+			j.set(name, Job{LastSuccess: j.byName[name].LastSuccess})
 		}
 	}
 	j.mu.Unlock()
@@ -115,19 +124,25 @@ func (j *jobs) recordRuns(ctx context.Context, spec *process.Spec, info process.
 	name := spec.Namespec().String()
 	job := Job{Due: next, Schedule: spec.Schedule}
 	if next.IsZero() {
-		job = Job{Stopped: j.byName[name].Stopped}
+		job = Job{Stopped: j.byName[name].Stopped, IsStoppedByAll: j.byName[name].IsStoppedByAll}
 	}
 	if info.Outcome.IsProblem() {
 		job.Outcome = info.Outcome
 	} else if times := info.Outcome.RunTimes; times.Since != 0 && !next.IsZero() {
 		job.Outcome = process.Outcome{Serial: 1, RunTimes: times} // It must supersede only the zero value.
 	}
-	// New run times alone are not worth a write if the next run causes one soon.
-	before := j.byName[name]
-	if before.Due.Equal(next) && !before.Outcome.IsProblem() && job.Outcome.Result == "" && time.Until(next) < time.Minute {
-		job.Outcome = before.Outcome
+	before, wasDirty := j.byName[name], j.dirty
+	job.LastSuccess = before.LastSuccess
+	if info.Outcome.Result == process.RunSucceeded {
+		job.LastSuccess = info.Outcome.Time
 	}
 	j.set(name, job)
+	// Another success is not worth a write of its own if the next run causes one soon.
+	isRoutine := before.Schedule == job.Schedule && !before.Outcome.IsProblem() && !job.Outcome.IsProblem()
+	if isRoutine && !next.IsZero() && before.Due.Equal(next) && time.Until(next) < time.Minute {
+		j.hasDeferred = j.hasDeferred || j.dirty
+		j.dirty = wasDirty
+	}
 	if j.dirty && !j.saving {
 		j.saving = true
 		go j.saveLoop(ctx)
@@ -151,8 +166,9 @@ func (j *jobs) save() {
 	j.writing.Lock()
 	defer j.writing.Unlock()
 	j.mu.Lock()
-	changed, now := j.dirty, Jobs{Jobs: maps.Clone(j.byName), StopsOfAll: maps.Clone(j.stopsOfAll)}
+	changed, now := j.dirty || j.hasDeferred, Jobs{Jobs: maps.Clone(j.byName)}
 	j.dirty = false
+	j.hasDeferred = false
 	j.mu.Unlock()
 	if changed {
 		j.store.SaveJobs(now)
@@ -176,21 +192,41 @@ func (j *jobs) forget(gone func(name string) bool) {
 	}
 }
 
+// JobSuccesses returns when each job of this node last succeeded, without the jobs that never have. A job with replicas
+// has the name of its program, and need not have a process here. For a job under a lease, the runs of all nodes count.
+func (s *Supervisor) JobSuccesses() map[process.Namespec]time.Time {
+	successes := map[process.Namespec]time.Time{}
+	add := func(name process.Namespec, spec *process.Spec) {
+		if !spec.RunsOnSchedule() {
+			return
+		}
+		last := s.jobs.get(spec.Namespec().String()).LastSuccess
+		if s.deps.Leases != nil {
+			last = cmp.Or(s.deps.Leases.LocalOwnership(spec).Job.LastSuccess, last)
+		}
+		if last != 0 {
+			successes[name] = time.Unix(last, 0)
+		}
+	}
+	for _, g := range s.current.Load().added() {
+		for _, m := range g.procs {
+			if !m.isReplica() {
+				add(m.namespec(), m.spec)
+			}
+		}
+		for _, t := range g.config.Replicated { // A node has at most the first replica of a job.
+			add(process.Namespec{Group: g.config.Name, Process: t.Program}, t.First)
+		}
+	}
+	return successes
+}
+
 // planRuns computes the next run of each job in list without starting its schedule. It is called before the
 // jobs become visible, so that clients always see a next run.
 func (s *Supervisor) planRuns(list []*proc) {
 	for _, m := range list {
 		if due, holds := s.storedNextRun(m); holds && !m.isRestored {
 			_ = m.PlanSchedule(s.work, due) // The call cannot fail, because the actor is not closed.
-		}
-	}
-}
-
-// recordRestoredJobs stores the next runs after an upgrade in place. Earlier releases store them only with catch_up.
-func (s *Supervisor) recordRestoredJobs() {
-	for _, m := range s.current.Load().lexical() {
-		if m.spec.Schedule != "" {
-			s.jobs.recordRuns(s.work, m.spec, m.Info())
 		}
 	}
 }

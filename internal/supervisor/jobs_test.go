@@ -49,12 +49,16 @@ func catchUp(s *process.Spec) { s.CatchUp = true }
 func TestStopBetweenRuns(t *testing.T) {
 	result := func(list []Result, err error) (int, error) { return len(list), err }
 	for name, stop := range map[string]func(context.Context, *world) (int, error){
-		"process": func(ctx context.Context, w *world) (int, error) { return 2, w.StopProcess(ctx, ns("a"), true) },
+		"process": func(ctx context.Context, w *world) (int, error) {
+			return 2, w.StopProcess(ctx, byName, ns("a"), true)
+		},
 		"group": func(ctx context.Context, w *world) (int, error) {
-			n, err := result(w.StopGroup(ctx, "a", true))
+			n, err := result(w.StopGroup(ctx, byName, "a", true))
 			return n + 1, err
 		},
-		"all": func(ctx context.Context, w *world) (int, error) { return result(w.StopAll(ctx, true)) },
+		"all": func(ctx context.Context, w *world) (int, error) {
+			return result(w.StopAll(ctx, byName, true))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, []config.Group{job("a", "exit 0 1", "@every 10s"), job("b", "exit 0 1", "@every 1h"),
@@ -69,7 +73,7 @@ func TestStopBetweenRuns(t *testing.T) {
 				time.Sleep(time.Minute)
 				expect(t, "runs", w.spawner.take(),
 					[]string{"10.0 spawn a 0 1", "11.0 end a", "20.0 spawn a 0 1", "21.0 end a"})
-				if err := w.StartProcess(t.Context(), ns("a"), true); err != nil {
+				if err := w.StartProcess(t.Context(), byName, ns("a"), true); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(10500 * time.Millisecond)
@@ -99,10 +103,11 @@ func TestStartAllBeginsSchedules(t *testing.T) {
 		func(t *testing.T, w *world) {
 			w.Start()
 			ctx := t.Context()
-			if err := errors.Join(w.StopProcess(ctx, ns("a"), true), w.StartProcess(ctx, ns("web"), true)); err != nil {
+			if err := errors.Join(w.StopProcess(ctx, byName, ns("a"), true),
+				w.StartProcess(ctx, byName, ns("web"), true)); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := w.StartAll(ctx, true); err != nil {
+			if _, err := w.StartAll(ctx, byName, true); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(12 * time.Second)
@@ -123,30 +128,30 @@ func TestJobsOfTheNextDaemon(t *testing.T) {
 	}{
 		{"nothing", nil, nil, "caught 0, other 50, caught 60", false},
 		{"a stop", func(ctx context.Context, w *world) error {
-			return w.StopProcess(ctx, ns("caught"), true)
+			return w.StopProcess(ctx, byName, ns("caught"), true)
 		}, nil, "other 50", false},
 		{"a stop and a start", func(ctx context.Context, w *world) error {
-			if err := w.StopProcess(ctx, ns("other"), true); err != nil {
+			if err := w.StopProcess(ctx, byName, ns("other"), true); err != nil {
 				return err
 			}
-			return w.StartProcess(ctx, ns("other"), true)
+			return w.StartProcess(ctx, byName, ns("other"), true)
 		}, nil, "caught 0, other 50, caught 60", false},
 		{"a start, with restore_state", func(ctx context.Context, w *world) error {
-			return w.StartProcess(ctx, ns("other"), true)
+			return w.StartProcess(ctx, byName, ns("other"), true)
 		}, nil, "caught 0, other 50, caught 60", true},
 		{"a stop by the cluster", func(ctx context.Context, w *world) error {
-			return w.StopProcess(ForCluster(ctx), ns("other"), true)
+			return w.StopProcess(ctx, fromCluster, ns("other"), true)
 		}, nil, "caught 0, other 50, caught 60", false},
 		{"a group is stopped and removed", func(ctx context.Context, w *world) error {
-			if _, err := w.StopGroup(ctx, "other", true); err != nil {
+			if _, err := w.StopGroup(ctx, byName, "other", true); err != nil {
 				return err
 			}
 			return w.RemoveGroup(ctx, "other")
 		}, nil, "caught 0, other 50, caught 60", false},
 		{"a user stops all that he has", func(ctx context.Context, w *world) error {
-			_, err := w.StopAll(caller.With(ctx, caller.Caller{Programs: "caught"}), true)
+			_, err := w.StopAll(caller.With(ctx, caller.Caller{Programs: "caught"}), byName, true)
 			return err
-		}, nil, "other 50", false},
+		}, nil, "other 50, caught 60", false}, // The stop ends with the daemon, and no missed run follows.
 		{"another schedule", nil, []config.Group{job("caught", "run", "@every 30m", catchUp)}, "caught 30", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -258,7 +263,7 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 				w.jobs.store = memory
 				w.Start()
 				if strings.Contains(c.name, "stopped") {
-					if err := w.StopProcess(t.Context(), ns("g:a0"), true); err != nil {
+					if err := w.StopProcess(t.Context(), byName, ns("g:a0"), true); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -297,13 +302,55 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 	}
 }
 
+// TestLastSuccessOutlivesDaemon lets a job succeed, and checks what a later daemon reports, whose runs of it fail.
+func TestLastSuccessOutlivesDaemon(t *testing.T) {
+	for name, end := range map[string]func(context.Context, *world) error{
+		"shutdown": func(context.Context, *world) error { return nil },
+		"pause":    func(ctx context.Context, w *world) error { return w.StopProcess(ctx, byName, ns("a"), true) },
+		"stop all": func(ctx context.Context, w *world) error {
+			_, err := w.StopAll(ctx, byName, true)
+			return err
+		},
+		"pause and removal": func(ctx context.Context, w *world) error {
+			if err := w.StopProcess(ctx, byName, ns("a"), true); err != nil {
+				return err
+			}
+			return w.RemoveGroup(ctx, "a")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			memory := &jobKeeper{}
+			deps := func(d *Deps) { d.Jobs = memory }
+			var want time.Time
+			inWorldOf(t, &config.Config{Groups: []config.Group{job("a", "exit 0 2", "@every 20s")}}, deps, func(t *testing.T, w *world) {
+				w.Start()
+				if got := w.JobSuccesses(); len(got) > 0 {
+					t.Errorf("before the first run: %v", got)
+				}
+				want = time.Now().Add(42 * time.Second)
+				time.Sleep(50 * time.Second)
+				if err := end(t.Context(), w); err != nil {
+					t.Fatal(err)
+				}
+			})
+			inWorldOf(t, &config.Config{Groups: []config.Group{job("a", "exit 1 2", "@every 20s")}}, deps, func(t *testing.T, w *world) {
+				w.Start()
+				time.Sleep(5 * time.Minute)
+				if got := w.JobSuccesses()[ns("a")]; !got.Equal(want) {
+					t.Errorf("the last success is %v, want %v", got, want)
+				}
+			})
+		})
+	}
+}
+
 // TestRarelySaved checks that the saves of next-run times are rate-limited.
 func TestRarelySaved(t *testing.T) {
 	for _, c := range []struct {
 		jobs     []config.Group
 		min, max int
 	}{
-		{[]config.Group{job("a", "exit 0 0", "@every 20s")}, 3, 4},
+		{[]config.Group{job("a", "exit 0 0", "@every 20s")}, 3, 5}, // The shutdown saves the last success.
 		{[]config.Group{job("a", "exit 0 0", "@every 1h", catchUp)}, 1, 1},
 		{
 			[]config.Group{job("a", "exit 0 0", "@every 1s", catchUp), job("b", "exit 0 0", "@every 1.1s", catchUp),
@@ -357,14 +404,14 @@ func TestShutdownOfBusyJobs(t *testing.T) {
 func TestUnnamedJobsDoNotRun(t *testing.T) {
 	for name, request := range map[string]func(context.Context, *world) error{
 		"a list": func(ctx context.Context, w *world) error {
-			return errors.Join(w.StopProcess(ctx, ns("a"), true), w.StartList(ctx, w.Processes()))
+			return errors.Join(w.StopProcess(ctx, byName, ns("a"), true), w.StartList(ctx, byGroup, w.Processes()))
 		},
 		"restart_with": func(ctx context.Context, w *world) error {
-			return errors.Join(w.StopProcess(ctx, ns("db"), true), w.StartProcess(ctx, ns("db"), true))
+			return errors.Join(w.StopProcess(ctx, byName, ns("db"), true), w.StartProcess(ctx, byName, ns("db"), true))
 		},
 		"an upgrade in a restart of all": func(ctx context.Context, w *world) error {
-			ctx, _ = ForRestart(ctx)
-			_, err := w.StopAll(ctx, true)
+			restart, _ := ForRestart(ctx, byName)
+			_, err := w.StopAll(ctx, restart, true)
 			w.upgrade(func() {})
 			w.Start()
 			return err
@@ -374,7 +421,8 @@ func TestUnnamedJobsDoNotRun(t *testing.T) {
 			programs := section("db", "run") + section("a", "run", "schedule=@yearly", "restart_with=db")
 			inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
 				w.Start()
-				if err := errors.Join(w.StartProcess(t.Context(), ns("a"), true), request(t.Context(), w)); err != nil {
+				if err := errors.Join(w.StartProcess(t.Context(), byName, ns("a"), true),
+					request(t.Context(), w)); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Minute)
@@ -392,7 +440,7 @@ func TestStartAllStartsScheduledServer(t *testing.T) {
 	server := section("a", "run", "schedule=@yearly", "overlap=replace", "autorestart=true")
 	inWorldOfFile(t, server, func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
-		if _, err := w.StartAll(t.Context(), true); err != nil {
+		if _, err := w.StartAll(t.Context(), byName, true); err != nil {
 			t.Fatal(err)
 		}
 		expectText(t, "states", w.states(), "a RUNNING")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
@@ -59,9 +60,11 @@ func (s *Supervisor) adoptLeftover(spec, running *process.Spec) (*child.Saved, f
 	c := s.leftovers[i]
 	s.leftovers = slices.Delete(s.leftovers, i, i+1)
 	desired, isRecorded := s.lookupDesired(spec)
+	isStopped := s.wasStoppedBeforeCrash(spec)
 	keep := s.daemon.Leftovers == config.KeepLeftovers && !c.Listener && c.Section == config.Fingerprint(spec) &&
-		(desired.Run || !isRecorded)
-	saved := child.AdoptLeftover(c, running, keep, s.startsWithDaemon(spec) && !s.disabled[spec.QualifiedProgram()])
+		(desired.Run || !isRecorded) && !isStopped
+	restarts := s.startsWithDaemon(spec) && !isStopped && !s.disabled[spec.QualifiedProgram()]
+	saved := child.AdoptLeftover(c, running, keep, restarts)
 	saved.Memory.Disabled = s.disabled[spec.QualifiedProgram()]
 	for _, other := range s.leftovers {
 		if isRun(other) {
@@ -156,6 +159,10 @@ func (s *Supervisor) adoptOrphans() error {
 		if _, err := s.findReplica(process.Namespec{Group: c.Group, Process: c.Name}); err == nil && c.Stop.StopsTree {
 			c.Cgroup = "" // The cgroup also has the runs of the job that are kept.
 		}
+		if !c.Stop.StopsTree && s.stopEndsTreeOf(c) {
+			c.Stop.StopsTree = true
+			c.Cgroup = "" // The cgroup may also have what earlier runs have detached.
+		}
 		spec := &process.Spec{Group: c.Group, Name: c.Name, Program: c.Program, Directory: c.Dir, UID: c.UID, Umask: -1}
 		if err := s.addOrphan(SavedOrphan{Spec: spec, Actor: *child.AdoptLeftover(c, spec, false, false)}); err != nil {
 			return err
@@ -163,6 +170,16 @@ func (s *Supervisor) adoptOrphans() error {
 	}
 	s.leftovers = nil
 	return nil
+}
+
+// stopEndsTreeOf reports whether the stop of a leftover child ends its descendants. The record of a replica that the
+// previous release has started does not say so.
+func (s *Supervisor) stopEndsTreeOf(c leftover.Child) bool {
+	g, _ := s.loaded.Load().Group(c.Group)
+	if t := findTemplate(g.Replicated, c.Program); t != nil && c.Hook == "" && !t.First.IsInApp() {
+		return t.First.TreeRule() >= process.TreeEndsInStop
+	}
+	return c.StopEndsTree
 }
 
 func (s *Supervisor) addOrphan(saved SavedOrphan) error {
@@ -209,7 +226,7 @@ func (s *Supervisor) releaseLeftovers(ctx context.Context, old []*proc) {
 		m.Begin()
 		if m.Info().State == process.Stopping {
 			// The actor rejects this stop, but the request still keeps the old version from starting again.
-			_ = m.Stop(ctx, false)
+			_ = m.Stop(ctx, intent.Command{}, false)
 		}
 	}
 	for _, a := range s.orphans {

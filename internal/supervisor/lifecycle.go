@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/process"
@@ -71,15 +72,17 @@ func (s *Supervisor) Start() {
 		s.restoreArgs(s.work, all)
 		s.stopLeftovers(all)
 		s.startMatching(all, func(m *proc) bool {
-			return s.startsWithDaemon(m.spec) || m.isReplica() && !m.stopRequested.Load()
+			isWanted := s.startsWithDaemon(m.spec) && !s.wasStoppedBeforeCrash(m.spec) || m.isReplica()
+			return isWanted && !m.stopRequested.Load()
 		})
 	}
+	s.hasAutostarted.Store(true)
 	s.deps.Worker.Set(heartbeat.Initialized)
 }
 
 // autostart starts the processes in list that have the autostart option. The actors report any failures.
 func (s *Supervisor) autostart(list []*proc) {
-	s.startMatching(list, func(m *proc) bool { return m.spec.Autostart })
+	s.startMatching(list, func(m *proc) bool { return s.Autostarts(m.spec) })
 }
 
 func (s *Supervisor) startMatching(list []*proc, wanted func(*proc) bool) {
@@ -138,7 +141,7 @@ func (s *Supervisor) startOne(ctx context.Context, m *proc, d *pendingStart) {
 	}
 	s.startSchedule(m)
 	if m.pendingStart.Load() == d {
-		s.startDependencies(ctx, m)
+		s.startDependenciesExcept(ctx, m, s.isSparedByAutostart)
 	}
 	if m.pendingStart.Load() == d {
 		_ = m.AutoStart(s.work)
@@ -186,6 +189,10 @@ func (s *Supervisor) Shutdown(ctx context.Context) error {
 	}
 	<-s.ending // End closes the channel shortly after it changes the state.
 	ctx = caller.With(ctx, s.endedBy)
+	// A daemon that fails to start leaves the stops of a killed one to the next.
+	if s.started.Load() || !s.deps.Records.FollowsKill() {
+		s.deps.Records.EndStops()
+	}
 	s.mu.Lock()
 	if s.ended {
 		s.mu.Unlock()
@@ -342,7 +349,7 @@ func (s *Supervisor) stopTogether(ctx context.Context, list []*proc) error {
 		var stopErr error
 		switch m.Info().State {
 		case process.Running, process.Starting:
-			stopErr = s.stopOne(stopCtx, m)
+			stopErr = s.stopOne(stopCtx, intent.Command{}, m)
 		case process.Backoff:
 			stopErr = m.GiveUp(stopCtx)
 		}

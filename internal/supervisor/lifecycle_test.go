@@ -86,7 +86,7 @@ func TestPostStopIsWaitedFor(t *testing.T) {
 	for name, way := range map[string]func(context.Context, *world) error{
 		"shutdown": func(ctx context.Context, w *world) error { return w.Shutdown(ctx) },
 		"remove group": func(ctx context.Context, w *world) error {
-			_ = w.StopProcess(ctx, ns("p"), true)
+			_ = w.StopProcess(ctx, byName, ns("p"), true)
 			return w.RemoveGroup(ctx, "p")
 		},
 	} {
@@ -123,7 +123,7 @@ func TestNothingStartsDuringShutdown(t *testing.T) {
 		time.Sleep(time.Second)
 		expectText(t, "states while the first stops", w.states(),
 			"fails EXITED, flaps BACKOFF, manual STOPPED, pauses EXITED, slow STOPPING")
-		err := w.StartProcess(t.Context(), ns("manual"), false)
+		err := w.StartProcess(t.Context(), byName, ns("manual"), false)
 		if !errors.Is(err, process.ErrHeld) {
 			t.Errorf("a start during the shutdown: %v", err)
 		}
@@ -323,7 +323,7 @@ func TestThousandPrograms(t *testing.T) {
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		w.Start()
 		begin := time.Now()
-		results, err := w.StartAll(t.Context(), true)
+		results, err := w.StartAll(t.Context(), byName, true)
 		if took := time.Since(begin); err != nil || len(results) != 1000 || took != time.Second {
 			t.Fatalf("%d started in %v, %v", len(results), took, err)
 		}
@@ -346,7 +346,7 @@ func TestStopAmidStarts(t *testing.T) {
 			starts := w.Start
 			if add {
 				w.Start()
-				if _, err := w.StopAll(t.Context(), true); err != nil {
+				if _, err := w.StopAll(t.Context(), byName, true); err != nil {
 					t.Fatal(err)
 				}
 				if err := w.RemoveGroup(t.Context(), "g"); err != nil {
@@ -356,7 +356,7 @@ func TestStopAmidStarts(t *testing.T) {
 			}
 			go starts()
 			time.Sleep(50 * time.Millisecond)
-			if _, err := w.StopAll(t.Context(), true); err != nil {
+			if _, err := w.StopAll(t.Context(), byName, true); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Minute)

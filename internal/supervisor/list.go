@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -27,15 +28,16 @@ func StopTime(list []Process) (longest time.Duration) {
 
 // StartList starts the processes in the given order and waits until each is RUNNING or has failed once. It also
 // waits for processes that were already starting. The error names the processes that failed. For a job,
-// StartList only resumes the schedule, unless ctx comes from NamingJobs.
-func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
+// StartList only resumes the schedule, unless cmd is by name.
+func (s *Supervisor) StartList(ctx context.Context, cmd intent.Command, list []Process) error {
+	cmd.FailsIfUnsaved = true
 	longest := time.Duration(0)
 	for _, p := range list {
 		longest = max(longest, p.Spec.StartTimeout())
 	}
 	ctx, cancel := context.WithTimeout(ctx, longest+listTimeout)
 	defer cancel()
-	onAnyNode, ctx := ctx, ForHeldReplicas(ctx)
+	onAnyNode, cmd := cmd, cmd.ForHeldReplicas()
 	var failed []error
 	var begun []*proc
 	var watches []*child.Watch
@@ -45,19 +47,19 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 			failed = append(failed, err)
 			continue
 		}
-		if m.spec.RunsOnSchedule() && !namesJobs(ctx) {
-			_, err := s.ResumeJob(ctx, m.namespec())
+		if m.spec.RunsOnSchedule() && cmd.Via != intent.ByName {
+			_, err := s.ResumeJob(ctx, cmd, m.namespec())
 			failed = append(failed, err)
 			continue
 		}
 		if m.spec.RunsOnSchedule() && m.isReplica() { // The run may begin on another node, where no watch sees it.
-			if err := s.StartProcess(onAnyNode, m.namespec(), true); !errors.Is(err, process.ErrAlreadyStarted) {
+			if err := s.StartProcess(ctx, onAnyNode, m.namespec(), true); !errors.Is(err, process.ErrAlreadyStarted) {
 				failed = append(failed, err)
 			}
 			continue
 		}
 		watch := m.Watch()
-		err = s.StartProcess(ctx, m.namespec(), false)
+		err = s.StartProcess(ctx, cmd, m.namespec(), false)
 		switch already := errors.Is(err, process.ErrAlreadyStarted); {
 		case already && watch.Info().State == process.Running:
 		case already, err == nil:
@@ -87,9 +89,10 @@ func describeStartFailure(i process.Info) string {
 	return strings.TrimSuffix(cmp.Or(i.SpawnErr, "it is "+i.State.String())+", "+i.How, ", ")
 }
 
-// StopList stops the processes in reverse order and waits until all have stopped, including those that were
-// already stopping.
-func (s *Supervisor) StopList(ctx context.Context, list []Process) error {
+// StopList stops the processes in reverse order, but dependents first. It waits until all have stopped, including those
+// that were already stopping.
+func (s *Supervisor) StopList(ctx context.Context, cmd intent.Command, list []Process) error {
+	cmd.FailsIfUnsaved = true
 	var procs []*proc
 	for _, p := range list {
 		// A process that has been removed in the meantime is skipped.
@@ -99,12 +102,13 @@ func (s *Supervisor) StopList(ctx context.Context, list []Process) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, StopTime(list)+listTimeout)
 	defer cancel()
+	cmd = stampStop(cmd)
 	stop := s.stopUnnamed
-	if namesJobs(ctx) {
+	if cmd.Via == intent.ByName {
 		stop = s.stop
 	}
-	reportStops := s.reserveForStop(ctx, procs)
-	err := stopList(ctx, procs, s.withDesiredState(false, stop))
+	reportStops := s.reserveForStop(ctx, cmd, procs)
+	err := s.stopList(ctx, procs, s.withDesiredState(cmd, false, stop))
 	for _, failed := range reportStops() {
 		err = errors.Join(err, fmt.Errorf("stop %s:%s: %w", failed.Group, failed.Name, failed.Err))
 	}
@@ -124,15 +128,17 @@ func (s *Supervisor) ExpectStarts(list []Process, on bool) {
 // a time. The stops are not recorded as desired state, because no user asked for the processes to stay stopped.
 func (s *Supervisor) StopForHost(ctx context.Context) error {
 	return forEachPriority(s.current.Load().byPriority(), func(level []*group) error {
-		procs := procsByPriority(level)
+		procs := s.withDependents(procsByPriority(level))
 		ctx, cancel := context.WithTimeout(ctx, StopTime(processes(procs))+listTimeout)
 		defer cancel()
-		return stopList(ctx, procs, s.stop)
+		return s.stopList(ctx, procs, forCommand(intent.Command{}, s.stop))
 	})
 }
 
-func stopList(ctx context.Context, list []*proc, stop operation) error {
-	for _, m := range slices.Backward(list) {
+func (s *Supervisor) stopList(ctx context.Context, list []*proc, stop operation) error {
+	reversed := slices.Clone(list)
+	slices.Reverse(reversed)
+	for _, m := range s.dependentsFirst(reversed) {
 		_, err := stop.begin(ctx, m)
 		if state := m.Info().State; err != nil && !state.IsStopped() && state != process.Stopping &&
 			!errors.Is(err, child.ErrClosed) {

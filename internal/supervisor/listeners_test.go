@@ -126,7 +126,7 @@ func TestListenerDoesNotHearItself(t *testing.T) {
 func TestRemovedPoolHearsNothing(t *testing.T) {
 	inWorld(t, []config.Group{listenerGroup("ears", 10, []string{"EVENT"}, "listen")}, func(t *testing.T, w *world) {
 		w.Start()
-		if _, err := w.StopGroup(t.Context(), "ears", true); err != nil {
+		if _, err := w.StopGroup(t.Context(), byName, "ears", true); err != nil {
 			t.Fatal(err)
 		}
 		if err := w.RemoveGroup(t.Context(), "ears"); err != nil {

@@ -48,7 +48,7 @@ func TestChangesSideBySide(t *testing.T) {
 			}
 		}
 		for _, p := range w.Processes() {
-			if err := w.StartProcess(t.Context(), p.Info.Namespec(), false); err != nil &&
+			if err := w.StartProcess(t.Context(), byName, p.Info.Namespec(), false); err != nil &&
 				!errors.Is(err, process.ErrAlreadyStarted) {
 				t.Errorf("start %s: %v", p.Info.Name, err)
 			}
@@ -69,14 +69,14 @@ func (w *world) change(ctx context.Context, r *rand.Rand) {
 	case 0:
 		_, _, _ = w.SetNumprocs(ctx, group, 1+r.IntN(4))
 	case 1:
-		_, _ = w.StopGroup(ctx, group, true)
+		_, _ = w.StopGroup(ctx, byName, group, true)
 		_ = w.RemoveGroup(ctx, group)
 	case 2:
 		_ = w.AddGroup(ctx, group)
 	case 3:
-		_ = w.StartProcess(ctx, one, r.IntN(2) == 0)
+		_ = w.StartProcess(ctx, byName, one, r.IntN(2) == 0)
 	case 4:
-		_ = w.StopProcess(ctx, one, r.IntN(2) == 0)
+		_ = w.StopProcess(ctx, byName, one, r.IntN(2) == 0)
 	case 5:
 		_ = w.SignalProcess(ctx, one, syscall.SIGKILL)
 	case 6:
@@ -84,7 +84,7 @@ func (w *world) change(ctx context.Context, r *rand.Rand) {
 			_ = updateAll(ctx, w.Supervisor, changes)
 		}
 	case 7:
-		_, _ = w.StartAll(ctx, false)
+		_, _ = w.StartAll(ctx, byName, false)
 	case 8:
 		w.Counted()
 		w.Pools()

@@ -19,18 +19,23 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
-// LogPath returns the path of the stdout or stderr log of a process. If the file was removed while the process
-// runs, LogPath creates a new file. It returns ErrBadName for an unknown process, and a *logfile.NoFileError if there
-// is no file.
+// CollectOutput brings the log files of all processes up to date for a reader. See child.Actor.CollectOutput.
+func (s *Supervisor) CollectOutput() {
+	for _, m := range s.current.Load().all() {
+		m.CollectOutput()
+	}
+}
+
+// LogPath returns the path of the stdout or stderr log of a process, and brings the file up to date for a reader. If
+// the file was removed while the process runs, LogPath creates a new file. It returns ErrBadName for an unknown
+// process, and a *logfile.NoFileError if there is no file.
 func (s *Supervisor) LogPath(ns process.Namespec, c event.Channel) (string, error) {
 	m, err := s.current.Load().find(ns)
 	if err != nil {
 		return "", err
 	}
-	path := m.logSpec().Stdout.File
-	if c == event.Stderr {
-		path = m.logSpec().Stderr.File
-	}
+	m.CollectOutput()
+	path := m.logFile(c)
 	if found, err := logfile.ExistingPath(path); err == nil || path == "" || m.Info().PID == 0 {
 		return found, err
 	}
@@ -38,6 +43,26 @@ func (s *Supervisor) LogPath(ns process.Namespec, c event.Channel) (string, erro
 	defer cancel()
 	_ = m.ReplaceLogs(waitCtx) // If this fails, the check below reports the missing file.
 	return logfile.ExistingPath(path)
+}
+
+func (m *proc) logFile(c event.Channel) string {
+	if c == event.Stderr {
+		return m.logSpec().Stderr.File
+	}
+	return m.logSpec().Stdout.File
+}
+
+// SharesLog reports whether the configuration names the log file of a process for another process too.
+func (s *Supervisor) SharesLog(ns process.Namespec, c event.Channel) bool {
+	groups := s.current.Load()
+	m, err := groups.find(ns)
+	if err != nil {
+		return false
+	}
+	path := m.logFile(c)
+	return path != "" && slices.ContainsFunc(groups.all(), func(other *proc) bool {
+		return other != m && (other.logFile(event.Stdout) == path || other.logFile(event.Stderr) == path)
+	})
 }
 
 // replaceTimeout is how long LogPath waits for a removed log file to be recreated.

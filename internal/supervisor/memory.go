@@ -15,15 +15,39 @@ import (
 // overrides it.
 const memoryPeriod = 5 * time.Second
 
-// watchMemory starts the periodic memory check if m has memory_restart. All processes share one timer. The
+// memoryLimit is the memory use at which the daemon restarts a process.
+type memoryLimit struct {
+	// bytes is 0 if there is no limit.
+	bytes int64
+	// origin names the option in the reason for the restart.
+	origin string
+}
+
+// memoryLimit returns the lower of memory_restart and of a memory_max that no cgroup enforces.
+func (m *proc) memoryLimit() memoryLimit {
+	spec := m.startedSpec()
+	most := spec.Cgroup.MemoryMax
+	if most > 0 && m.Info().WatchesMemoryMax && (spec.MemoryRestart == 0 || most < spec.MemoryRestart) {
+		return memoryLimit{bytes: most, origin: "memory_max acts as memory_restart"}
+	}
+	return memoryLimit{bytes: spec.MemoryRestart, origin: "memory_restart"}
+}
+
+// mayHaveMemoryLimit reports whether the present or the next run of the process may need the memory check.
+func (m *proc) mayHaveMemoryLimit() bool {
+	started := m.startedSpec()
+	return max(m.spec.MemoryRestart, m.spec.Cgroup.MemoryMax, started.MemoryRestart, started.Cgroup.MemoryMax) > 0
+}
+
+// watchMemory starts the periodic memory check if m may need it. All processes share one timer. The
 // caller must hold mu.
 func (s *Supervisor) watchMemory(m *proc) {
-	if max(m.spec.MemoryRestart, m.startedSpec().MemoryRestart) > 0 && s.memoryTimer == nil {
+	if m.mayHaveMemoryLimit() && s.memoryTimer == nil {
 		s.memoryTimer = time.AfterFunc(s.memoryInterval, s.checkMemory)
 	}
 }
 
-// checkMemory restarts the processes that exceed their memory_restart limit. It rearms the timer unless no
+// checkMemory restarts the processes that exceed their memoryLimit. It rearms the timer unless no
 // process has a limit.
 func (s *Supervisor) checkMemory() {
 	defer activitylog.RecoverPanic(s.deps.Log.Logger, "memory_restart")
@@ -31,23 +55,24 @@ func (s *Supervisor) checkMemory() {
 	if watched == nil {
 		return
 	}
-	var pids []int
+	limits := map[int]int64{}
 	for _, m := range watched {
-		if pid := m.Info().PID; pid != 0 {
-			pids = append(pids, pid)
+		if pid, limit := m.Info().PID, m.memoryLimit(); pid != 0 && limit.bytes > 0 {
+			limits[pid] = limit.bytes
 		}
 	}
-	resident, err := stats.Resident(pids)
+	used, err := stats.MeasureMemory(limits)
 	if err != nil {
 		s.deps.Log.Warn("memory_restart: memory cannot be measured", "error", err)
 	}
 	for _, m := range watched {
-		info := m.Info()
-		has := resident[info.PID]
+		info, limit := m.Info(), m.memoryLimit()
+		has := used[info.PID]
 		m.resident.Store(has)
-		if limit := m.startedSpec().MemoryRestart; limit > 0 && has > limit && info.State != process.Stopping {
+		if limit.bytes > 0 && has > limit.bytes && info.State != process.Stopping {
 			m.memoryRestarts.Add(1)
-			reason := fmt.Sprintf("memory_restart: it uses %s, and its limit is %s", megabytes(has), megabytes(limit))
+			reason := fmt.Sprintf("%s: it uses %s, and its limit is %s",
+				limit.origin, megabytes(has), megabytes(limit.bytes))
 			m.RestartSoon(caller.ReasonMemory, reason)
 		}
 	}
@@ -58,9 +83,7 @@ func (s *Supervisor) checkMemory() {
 func (s *Supervisor) procsWithMemoryLimit() []*proc {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	watched := slices.DeleteFunc(s.current.Load().all(), func(m *proc) bool {
-		return m.spec.MemoryRestart == 0 && m.startedSpec().MemoryRestart == 0
-	})
+	watched := slices.DeleteFunc(s.current.Load().all(), func(m *proc) bool { return !m.mayHaveMemoryLimit() })
 	if s.ended || len(watched) == 0 {
 		s.memoryTimer = nil
 		return nil

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -87,7 +89,8 @@ func (s *Supervisor) setNumprocs(
 	}
 	for _, p := range s.ReplicatedPrograms() {
 		if p.QualifiedProgram() == program {
-			return nil, nil, fmt.Errorf("the program has replicas; use supervisorctl scale %s:%s=%d", p.Group, p.Program, n)
+			return nil, nil, fmt.Errorf("the program has replicas; use supervisorctl scale %s=%d",
+				shellword.Quote(p.Group+":"+p.Program), n)
 		}
 	}
 	if s.Loaded() != before {
@@ -203,7 +206,8 @@ func isAwaitingStart(i process.Info) bool {
 // cancelStartAttempts stops a process on hold that is still waiting to start.
 func cancelStartAttempts(ctx context.Context, m *proc) {
 	if isAwaitingStart(m.Info()) {
-		_ = m.Stop(caller.WithUpdateReason(ctx), false) // An error means that the process has already stopped.
+		// An error means that the process has already stopped.
+		_ = m.Stop(caller.WithUpdateReason(ctx), intent.Command{}, false)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -21,6 +22,14 @@ type operation func(context.Context, *proc) (waitFunc, error)
 
 // waitFunc waits until the action that an operation has initiated is complete.
 type waitFunc func(context.Context) error
+
+// commandOperation is an operation that starts or stops a process, and therefore needs the command.
+type commandOperation func(context.Context, intent.Command, *proc) (waitFunc, error)
+
+// forCommand returns the operation that runs op for cmd.
+func forCommand(cmd intent.Command, op commandOperation) operation {
+	return func(ctx context.Context, m *proc) (waitFunc, error) { return op(ctx, cmd, m) }
+}
 
 // begin runs the operation on m. It returns an *unresponsiveError if the actor does not respond within
 // actorTimeout.
@@ -35,29 +44,32 @@ func (op operation) begin(ctx context.Context, m *proc) (waitFunc, error) {
 // StartProcess starts a process and, if wait is true, waits until it is RUNNING. It returns ErrBadName or an
 // error of child.Actor.Start. While waiting, it may also return a *child.SpawnError, or ErrAbnormalTermination
 // if another caller stops the process. The name of a replica or a replicated program goes to Deps.Replicas.
-func (s *Supervisor) StartProcess(ctx context.Context, ns process.Namespec, wait bool) error {
-	if s.isForScheduler(ctx, ns, true) {
-		return s.requestStart(ctx, ns, wait)
+func (s *Supervisor) StartProcess(ctx context.Context, cmd intent.Command, ns process.Namespec, wait bool) error {
+	if s.isForScheduler(cmd, ns, true) {
+		return s.requestStart(ctx, cmd, ns, wait)
 	}
-	return s.applyToOne(ctx, "start", ns, s.withClusterSchedule(true, s.withDesiredState(true, s.start)), wait)
+	start := s.withClusterSchedule(cmd, true, s.withDesiredState(cmd, true, s.start))
+	return s.applyToOne(ctx, "start", ns, start, wait)
 }
 
 // StartProcessArgs is like StartProcess, but appends args to the command line, also for automatic restarts
 // (start_args in Supvisors). As in Supvisors, a command that cannot be executed makes the process FATAL.
-func (s *Supervisor) StartProcessArgs(ctx context.Context, ns process.Namespec, args string, wait bool) error {
-	isForScheduler := s.isForScheduler(ctx, ns, true)
+func (s *Supervisor) StartProcessArgs(
+	ctx context.Context, cmd intent.Command, ns process.Namespec, args string, wait bool,
+) error {
+	isForScheduler := s.isForScheduler(cmd, ns, true)
 	if _, err := s.findReplica(ns); args != "" && (err == nil || isForScheduler) {
 		return fmt.Errorf("start %s: %w", ns, ErrReplicaArgs)
 	}
 	if isForScheduler {
-		return s.requestStart(ctx, ns, wait)
+		return s.requestStart(ctx, cmd, ns, wait)
 	}
-	return s.applyToOne(ctx, "start", ns, s.withClusterSchedule(true,
-		s.withDesiredState(true, func(ctx context.Context, m *proc) (waitFunc, error) {
+	return s.applyToOne(ctx, "start", ns, s.withClusterSchedule(cmd, true,
+		s.withDesiredState(cmd, true, func(ctx context.Context, cmd intent.Command, m *proc) (waitFunc, error) {
 			if err := m.SetStartArgs(ctx, args); err != nil {
 				return nil, err
 			}
-			rest, err := s.start(ctx, m)
+			rest, err := s.start(ctx, cmd, m)
 			var bad *child.CommandError
 			if errors.As(err, &bad) {
 				_ = m.Fail(ctx, bad.Fault()) // An error means that the process has been removed.
@@ -67,11 +79,16 @@ func (s *Supervisor) StartProcessArgs(ctx context.Context, ns process.Namespec, 
 }
 
 // StopProcess stops a process and, if wait is true, waits until it has exited.
-func (s *Supervisor) StopProcess(ctx context.Context, ns process.Namespec, wait bool) error {
-	if s.isForScheduler(ctx, ns, false) {
-		return s.requestStop(ctx, ns, wait)
+func (s *Supervisor) StopProcess(ctx context.Context, cmd intent.Command, ns process.Namespec, wait bool) error {
+	cmd = stampStop(cmd)
+	if s.isForScheduler(cmd, ns, false) {
+		return s.requestStop(ctx, cmd, ns, wait)
 	}
-	return s.applyToOne(ctx, "stop", ns, s.withClusterSchedule(false, s.withDesiredState(false, s.stop)), wait)
+	if m, err := s.current.Load().find(ns); err == nil && cmd.IsForEveryCopy {
+		s.announceStop(ctx, cmd, m)
+	}
+	stop := s.withClusterSchedule(cmd, false, s.withDesiredState(cmd, false, s.stop))
+	return s.applyToOne(ctx, "stop", ns, stop, wait)
 }
 
 // SignalProcess sends a signal to a process.
@@ -82,16 +99,16 @@ func (s *Supervisor) SignalProcess(ctx context.Context, ns process.Namespec, sig
 // StartGroup starts the processes of a group that are not running, in priority order. If wait is true, it
 // returns when each is RUNNING or has failed. The results are in start order, except that immediate results
 // come first.
-func (s *Supervisor) StartGroup(ctx context.Context, name string, wait bool) ([]Result, error) {
+func (s *Supervisor) StartGroup(ctx context.Context, cmd intent.Command, name string, wait bool) ([]Result, error) {
 	g, err := s.current.Load().group(name)
 	if err != nil {
 		return nil, err
 	}
-	return s.startWithAbsentReplicas(ctx, name, g.byPriority, wait)
+	return s.startWithAbsentReplicas(ctx, cmd, name, g.byPriority, wait)
 }
 
 // StopGroup stops the running processes of a group and, if wait is true, waits until they have exited.
-func (s *Supervisor) StopGroup(ctx context.Context, name string, wait bool) ([]Result, error) {
+func (s *Supervisor) StopGroup(ctx context.Context, cmd intent.Command, name string, wait bool) ([]Result, error) {
 	g, err := s.current.Load().group(name)
 	if err != nil {
 		return nil, err
@@ -99,7 +116,8 @@ func (s *Supervisor) StopGroup(ctx context.Context, name string, wait bool) ([]R
 	if s.deps.Remote != nil {
 		s.deps.Remote.StoppingGroup(name)
 	}
-	return applyUnlessRefused(ctx, s.stopMany, g.byPriority, wait)
+	cmd.Via = intent.ByGroup
+	return applyUnlessRefused(ctx, cmd, s.stopMany, g.byPriority, wait)
 }
 
 // SignalGroup sends a signal to the processes of a group that have a child.
@@ -112,14 +130,20 @@ func (s *Supervisor) SignalGroup(ctx context.Context, name string, sig syscall.S
 }
 
 // StartAll starts all processes that are not running, ordered by group priority and then by process priority.
-func (s *Supervisor) StartAll(ctx context.Context, wait bool) ([]Result, error) {
-	return s.startWithAbsentReplicas(ctx, "", s.current.Load().all(), wait)
+// It runs no manual task that has replicas.
+func (s *Supervisor) StartAll(ctx context.Context, cmd intent.Command, wait bool) ([]Result, error) {
+	list := slices.DeleteFunc(slices.Clone(s.current.Load().all()), func(m *proc) bool { return m.spec.IsTask })
+	return s.startWithAbsentReplicas(ctx, cmd, "", list, wait)
 }
 
-// StopAll stops all running processes, and the schedules of all jobs. See also StoppedByAll.
-func (s *Supervisor) StopAll(ctx context.Context, wait bool) ([]Result, error) {
+// StopAll stops all running processes, and the schedules of all jobs. See also HoldsStopOfAll.
+func (s *Supervisor) StopAll(ctx context.Context, cmd intent.Command, wait bool) ([]Result, error) {
 	list := s.current.Load().all()
-	return applyUnlessRefused(s.beginStopOfAll(ctx, list), s.stopMany, list, wait)
+	cmd.Via = intent.ByAll
+	if cmd.IsStopOfAll() {
+		s.setStopOfAll(true)
+	}
+	return applyUnlessRefused(ctx, cmd, s.stopMany, list, wait)
 }
 
 // SignalAll sends a signal to all processes that have a child.
@@ -249,20 +273,20 @@ func canStop(m *proc) bool {
 
 // startMany starts the processes in list that are not running. A process that is started in the meantime as a
 // dependency still gets a result. For a job, startMany only resumes the schedule.
-func (s *Supervisor) startMany(ctx context.Context, list []*proc, wait bool) ([]Result, error) {
-	replicas, local := s.splitForScheduler(ctx, list, true)
+func (s *Supervisor) startMany(ctx context.Context, cmd intent.Command, list []*proc, wait bool) ([]Result, error) {
+	replicas, local := s.splitForScheduler(ctx, cmd, list, true)
 	if len(replicas) == 0 || ctx.Err() != nil {
-		return s.startLocally(ctx, local, wait)
+		return s.startLocally(ctx, cmd, local, wait)
 	}
 	// Both kinds start side by side, because either may depend on the other.
 	requested := make(chan []Result, 1)
-	go func() { requested <- s.requestStarts(ctx, replicas, wait) }()
-	results, err := s.startLocally(ctx, local, wait)
+	go func() { requested <- s.requestStarts(ctx, cmd, replicas, wait) }()
+	results, err := s.startLocally(ctx, cmd, local, wait)
 	return append(results, <-requested...), err
 }
 
 // startLocally is the part of startMany that does not involve the scheduler of replicas.
-func (s *Supervisor) startLocally(ctx context.Context, list []*proc, wait bool) ([]Result, error) {
+func (s *Supervisor) startLocally(ctx context.Context, cmd intent.Command, list []*proc, wait bool) ([]Result, error) {
 	watch := make(map[*proc]*child.Watch, len(list))
 	for _, m := range list {
 		if w := m.Watch(); !w.Info().State.IsRunning() {
@@ -271,18 +295,18 @@ func (s *Supervisor) startLocally(ctx context.Context, list []*proc, wait bool) 
 	}
 	resumed := map[process.Namespec]*process.Info{}
 	start := func(ctx context.Context, m *proc) (waitFunc, error) {
-		if m.isRestartCanceled(ctx) {
-			return nil, errRestartCanceled
+		if err := s.admitStart(cmd, m); err != nil {
+			return nil, err
 		}
 		if m.spec.RunsOnSchedule() {
-			_, err := resumeSchedule(ctx, m)
+			_, err := resumeSchedule(ctx, cmd, m)
 			resumed[m.namespec()] = new(m.Info())
 			return nil, err
 		}
 		if s.deferStart(ctx, m) {
 			return s.startWaiter(m, watch[m]), nil
 		}
-		rest, err := s.start(ctx, m)
+		rest, err := s.start(ctx, cmd, m)
 		if errors.Is(err, process.ErrAlreadyStarted) {
 			return s.startWaiter(m, watch[m]), nil
 		}
@@ -290,6 +314,7 @@ func (s *Supervisor) startLocally(ctx context.Context, list []*proc, wait bool) 
 	}
 	results, err := applyToMany(ctx, list, func(m *proc) bool { return watch[m] != nil }, start, wait,
 		func(begun []*proc) {
+			begun = s.withoutOvertaken(cmd, begun)
 			for _, m := range begun {
 				// A job may be running only as a dependency of another process, with its schedule still
 				// stopped.
@@ -297,8 +322,8 @@ func (s *Supervisor) startLocally(ctx context.Context, list []*proc, wait bool) 
 					_ = m.Schedule(ctx, time.Time{}) // The call fails only for a process that was removed.
 				}
 			}
-			s.recordDesiredRun(ctx, true, begun...)
-			_ = s.shareSchedules(ctx, true, begun...) // Only a stop can fail.
+			s.recordDesiredRun(ctx, cmd, true, begun...)
+			_ = s.shareSchedules(ctx, cmd, true, begun...) // Only a stop can fail.
 		})
 	for i, r := range results {
 		if r.Err == nil {
@@ -310,13 +335,17 @@ func (s *Supervisor) startLocally(ctx context.Context, list []*proc, wait bool) 
 
 // stopMany stops the running processes in list. It also cancels pending restarts of the others, but returns no
 // results for them.
-func (s *Supervisor) stopMany(ctx context.Context, list []*proc, wait bool) ([]Result, error) {
+func (s *Supervisor) stopMany(ctx context.Context, cmd intent.Command, list []*proc, wait bool) ([]Result, error) {
+	cmd = stampStop(cmd)
+	list = s.withoutOvertaken(cmd, list)
+	s.announceStop(ctx, cmd, list...)
 	var shareErr error
-	reportStops := sync.OnceValue(s.reserveForStop(ctx, list))
-	results, err := applyToMany(ctx, s.dependentsFirst(list), canStop, s.stopUnnamed, wait, func(begun []*proc) {
-		s.recordDesiredRun(ctx, false, begun...)
-		s.endStopsOfAll(ctx, begun...)
-		shareErr = s.shareSchedules(ctx, false, begun...)
+	reportStops := sync.OnceValue(s.reserveForStop(ctx, cmd, list))
+	stop := forCommand(cmd, s.stopUnnamed)
+	results, err := applyToMany(ctx, s.dependentsFirst(list), canStop, stop, wait, func(begun []*proc) {
+		begun = s.withoutOvertaken(cmd, begun)
+		s.recordDesiredRun(ctx, cmd, false, begun...)
+		shareErr = s.shareSchedules(ctx, cmd, false, begun...)
 		reportStops() // The stops are stored before the wait, which the client may abandon.
 	})
 	for _, failed := range reportStops() {
@@ -331,11 +360,14 @@ func (s *Supervisor) stopMany(ctx context.Context, list []*proc, wait bool) ([]R
 	return slices.DeleteFunc(results, func(r Result) bool { return errors.Is(r.Err, process.ErrNotRunning) }), err
 }
 
-func (s *Supervisor) start(ctx context.Context, m *proc) (waitFunc, error) {
+func (s *Supervisor) start(ctx context.Context, cmd intent.Command, m *proc) (waitFunc, error) {
 	if !m.Info().State.IsRunning() {
-		s.startDependencies(ctx, m)
+		s.startDependenciesExcept(ctx, m, func(dependency process.Namespec) bool {
+			needed, err := s.current.Load().find(dependency)
+			return s.isManagedByMaster(dependency.Group) || err == nil && s.admitStart(cmd, needed) != nil
+		})
 	}
-	watch, err := m.StartWatched(ctx)
+	watch, err := m.StartWatched(ctx, cmd, func() error { return s.admitStart(cmd, m) })
 	if errors.Is(err, child.ErrUnresponsive) {
 		// The error is wrapped because clients of Supervisor know no other error for a failed start.
 		err = fmt.Errorf("%w: %w", ErrAbnormalTermination, err)
@@ -432,17 +464,18 @@ func startOutcome(info process.Info) error {
 	return ErrAbnormalTermination
 }
 
-func (s *Supervisor) stop(ctx context.Context, m *proc) (waitFunc, error) {
+func (s *Supervisor) stop(ctx context.Context, cmd intent.Command, m *proc) (waitFunc, error) {
 	watch := m.Watch()
-	m.recordStopRequest(ctx)
-	if restart := pendingRestart(ctx); restart != nil && !m.spec.IsTask { // The scheduler begins each run of a task.
+	s.logStop(cmd, m)
+	m.recordStopRequest(ctx, cmd)
+	if restart := pendingRestart(cmd); restart != nil && !m.spec.IsTask { // The scheduler begins each run of a task.
 		s.reserve(&restart.reserved, m)
 	}
 	// A restart inherits a pending start, even if the process is already stopped.
-	wasDue := m.pendingStart.Swap(pendingRestart(ctx)).isPending()
+	wasDue := m.pendingStart.Swap(pendingRestart(cmd)).IsPending()
 	// Stopping a child always returns a wait function, so the order of results does not depend on how fast it exits.
 	hadChild := watch.Info().PID != 0 && !watch.Info().State.IsStopped()
-	if err := s.stopOne(ctx, m); err != nil || !hadChild && m.Info().State.IsStopped() {
+	if err := s.stopOne(ctx, cmd, m); err != nil || !hadChild && m.Info().State.IsStopped() {
 		if err != nil && m.Info().State != process.Stopping && !wasDue {
 			m.pendingStart.Store(nil) // Nothing was stopped, so no start has to follow.
 		}

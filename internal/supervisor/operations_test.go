@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -32,8 +33,8 @@ func results(list []Result) string {
 
 // beStopping puts the process p into the state STOPPING.
 func beStopping(w *world) {
-	_ = w.StartProcess(context.Background(), ns("p"), false)
-	_ = w.StopProcess(context.Background(), ns("p"), false)
+	_ = w.StartProcess(context.Background(), byName, ns("p"), false)
+	_ = w.StopProcess(context.Background(), byName, ns("p"), false)
 }
 
 func TestStartProcess(t *testing.T) {
@@ -78,7 +79,9 @@ func TestStartProcess(t *testing.T) {
 			state: "p STOPPED",
 			took:  200 * time.Millisecond,
 			before: func(w *world) {
-				time.AfterFunc(200*time.Millisecond, func() { _ = w.StopProcess(context.Background(), ns("p"), true) })
+				time.AfterFunc(200*time.Millisecond, func() {
+					_ = w.StopProcess(context.Background(), byName, ns("p"), true)
+				})
 			},
 		},
 		{
@@ -90,7 +93,7 @@ func TestStartProcess(t *testing.T) {
 			state: "p STOPPED",
 		},
 		{name: "already started", group: program("p", "run"), is: process.ErrAlreadyStarted, state: "p STARTING",
-			before: func(w *world) { _ = w.StartProcess(context.Background(), ns("p"), false) }},
+			before: func(w *world) { _ = w.StartProcess(context.Background(), byName, ns("p"), false) }},
 		{name: "disabled", group: program("p", "run"), is: process.ErrDisabled, state: "p STOPPED",
 			before: func(w *world) { _ = w.SetDisabled(context.Background(), "p", true) }},
 		{
@@ -116,7 +119,7 @@ func TestStartProcess(t *testing.T) {
 			took:  time.Second,
 			before: func(w *world) {
 				beStopping(w)
-				time.AfterFunc(time.Second, func() { _ = w.StopProcess(context.Background(), ns("p"), true) })
+				time.AfterFunc(time.Second, func() { _ = w.StopProcess(context.Background(), byName, ns("p"), true) })
 			},
 		},
 	} {
@@ -126,7 +129,7 @@ func TestStartProcess(t *testing.T) {
 					c.before(w)
 				}
 				begin := time.Now()
-				err := w.StartProcess(t.Context(), ns("p"), c.wait)
+				err := w.StartProcess(t.Context(), byName, ns("p"), c.wait)
 				if took := time.Since(begin); took != c.took {
 					t.Errorf("took %v, want %v", took, c.took)
 				}
@@ -146,8 +149,8 @@ func TestBadNames(t *testing.T) {
 		for _, name := range []string{"p", "g", "g:*", "g:", "g:q", "h:p", "", ":", "*"} {
 			_, info := w.Process(ns(name))
 			for what, err := range map[string]error{
-				"StartProcess":       w.StartProcess(ctx, ns(name), true),
-				"StopProcess":        w.StopProcess(ctx, ns(name), true),
+				"StartProcess":       w.StartProcess(ctx, byName, ns(name), true),
+				"StopProcess":        w.StopProcess(ctx, byName, ns(name), true),
 				"SignalProcess":      w.SignalProcess(ctx, ns(name), 1),
 				"WriteStdin":         w.WriteStdin(ctx, ns(name), nil),
 				"ClearLogs":          w.ClearLogs(ctx, ns(name)),
@@ -160,8 +163,8 @@ func TestBadNames(t *testing.T) {
 			}
 		}
 		for _, name := range []string{"p", "", "*", "g:*"} {
-			_, start := w.StartGroup(ctx, name, true)
-			_, stop := w.StopGroup(ctx, name, true)
+			_, start := w.StartGroup(ctx, byName, name, true)
+			_, stop := w.StopGroup(ctx, byName, name, true)
 			_, signal := w.SignalGroup(ctx, name, 1)
 			_, group := w.Group(name)
 			for what, err := range map[string]error{
@@ -201,7 +204,7 @@ func TestStopProcess(t *testing.T) {
 				w.Start()
 				time.Sleep(c.after)
 				begin := time.Now()
-				err := w.StopProcess(t.Context(), ns("p"), c.wait)
+				err := w.StopProcess(t.Context(), byName, ns("p"), c.wait)
 				if !errors.Is(err, c.want) || time.Since(begin) != c.took {
 					t.Errorf("got %v after %v", err, time.Since(begin))
 				}
@@ -217,7 +220,7 @@ func TestWaitingEndsWithItsContextAlone(t *testing.T) {
 	inWorld(t, []config.Group{program("p", "run", manual, startSecs(5))}, func(t *testing.T, w *world) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := w.StartProcess(ctx, ns("p"), true); !errors.Is(err, context.DeadlineExceeded) {
+		if err := w.StartProcess(ctx, byName, ns("p"), true); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v", err)
 		}
 		time.Sleep(4 * time.Second)
@@ -243,23 +246,25 @@ func TestGroupOperations(t *testing.T) {
 		}
 		ctx := t.Context()
 		expectText(t, "start", timed("start", 4*time.Second,
-			func() ([]Result, error) { return w.StartGroup(ctx, "g", true) }),
+			func() ([]Result, error) { return w.StartGroup(ctx, byName, "g", true) }),
 			"g:c can't find command 'missing', g:d Exited too quickly (process log may have details), g:b, g:a")
 		expect(t, "order of the starts", w.spawner.take()[:3],
 			[]string{"0.0 spawn d 2 0.5", "0.0 spawn b 3", "0.0 spawn a 1"})
 		expectText(t, "start again", timed("start again", 0,
-			func() ([]Result, error) { return w.StartGroup(ctx, "h", false) }), "h:x")
+			func() ([]Result, error) { return w.StartGroup(ctx, byName, "h", false) }), "h:x")
 		expectText(t, "signal all", timed("signal", 0, func() ([]Result, error) {
 			return w.SignalAll(ctx, syscall.SIGUSR1)
 		}), "h:x, g:b, g:a")
 		expectText(t, "stop", timed("stop", 3*time.Second,
-			func() ([]Result, error) { return w.StopGroup(ctx, "g", true) }), "g:b, g:a")
+			func() ([]Result, error) { return w.StopGroup(ctx, byName, "g", true) }), "g:b, g:a")
 		expectText(t, "nothing to stop", timed("stop", 0,
-			func() ([]Result, error) { return w.StopGroup(ctx, "g", true) }), "")
+			func() ([]Result, error) { return w.StopGroup(ctx, byName, "g", true) }), "")
 		expectText(t, "nothing to signal", timed("signal", 0,
 			func() ([]Result, error) { return w.SignalGroup(ctx, "g", 1) }), "")
-		expectText(t, "stop all", timed("stop", 0, func() ([]Result, error) { return w.StopAll(ctx, true) }), "h:x")
-		expectText(t, "start all", timed("start", 0, func() ([]Result, error) { return w.StartAll(ctx, false) }),
+		expectText(t, "stop all", timed("stop", 0,
+			func() ([]Result, error) { return w.StopAll(ctx, byName, true) }), "h:x")
+		expectText(t, "start all", timed("start", 0,
+			func() ([]Result, error) { return w.StartAll(ctx, byName, false) }),
 			"h:x, g:c can't find command 'missing', g:d, g:b, g:a")
 	})
 }
@@ -278,16 +283,20 @@ func TestManyWithCare(t *testing.T) {
 		inWorld(t, []config.Group{g}, func(t *testing.T, w *world) {
 			start, stop := w.StartAll, w.StopAll
 			if !all {
-				start = func(ctx context.Context, wait bool) ([]Result, error) { return w.StartGroup(ctx, "g", wait) }
-				stop = func(ctx context.Context, wait bool) ([]Result, error) { return w.StopGroup(ctx, "g", wait) }
+				start = func(ctx context.Context, cmd intent.Command, wait bool) ([]Result, error) {
+					return w.StartGroup(ctx, cmd, "g", wait)
+				}
+				stop = func(ctx context.Context, cmd intent.Command, wait bool) ([]Result, error) {
+					return w.StopGroup(ctx, cmd, "g", wait)
+				}
 			}
-			list, _ := start(t.Context(), true)
+			list, _ := start(t.Context(), byName, true)
 			expectText(t, "start", results(list),
 				"g:web, g:db, g:crash, g:none Exited too quickly (process log may have details), g:hung")
 			hung, _ := w.current.Load().find(ns("g:hung"))
 			hung.RestartSoon(caller.ReasonRestart, "it is not alive")
 			time.Sleep(2 * time.Second)
-			list, _ = stop(t.Context(), true)
+			list, _ = stop(t.Context(), byName, true)
 			expectText(t, "stop", results(list), "g:web, g:db")
 			time.Sleep(time.Hour)
 			expectText(t, "states", w.states(),
@@ -301,12 +310,12 @@ func TestNeededIsBroughtBack(t *testing.T) {
 	onDB := func(s *process.Spec) { s.Dependencies = []process.Dependency{{Name: "db"}} }
 	inWorld(t, []config.Group{program("db", "linger 5", manual), program("web", "run", manual, onDB)},
 		func(t *testing.T, w *world) {
-			_ = w.StartProcess(t.Context(), ns("db"), true)
-			_ = w.StopProcess(t.Context(), ns("db"), false)
-			if err := w.StartProcess(t.Context(), ns("web"), true); err != nil {
+			_ = w.StartProcess(t.Context(), byName, ns("db"), true)
+			_ = w.StopProcess(t.Context(), byName, ns("db"), false)
+			if err := w.StartProcess(t.Context(), byName, ns("web"), true); err != nil {
 				t.Errorf("while db stops: %v", err)
 			}
-			_, _ = w.StopAll(t.Context(), true)
+			_, _ = w.StopAll(t.Context(), byName, true)
 			m, _ := w.current.Load().find(ns("web"))
 			// This call simulates the autostart of a newly added process.
 			w.startMatching([]*proc{m}, func(*proc) bool { return true })
@@ -327,7 +336,7 @@ func TestCulpritIsNamed(t *testing.T) {
 			{"db", "start db: it waits for disk (FATAL)"},
 			{"web", "start web: it waits for db (STARTING), which waits for disk"},
 		} {
-			if err := w.StartProcess(t.Context(), ns(c[0]), true); err == nil || err.Error() != c[1] {
+			if err := w.StartProcess(t.Context(), byName, ns(c[0]), true); err == nil || err.Error() != c[1] {
 				t.Errorf("got %v, want %s", err, c[1])
 			}
 		}
@@ -341,7 +350,7 @@ func TestGroupOperationEndsWithItsContext(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			defer cancel()
-			list, err := w.StopGroup(ctx, "g", true)
+			list, err := w.StopGroup(ctx, byName, "g", true)
 			if !errors.Is(err, context.DeadlineExceeded) || results(list) != "g:a, g:b context deadline exceeded" {
 				t.Errorf("%s, %v", results(list), err)
 			}
@@ -353,7 +362,7 @@ func TestSignalProcess(t *testing.T) {
 		if err := w.SignalProcess(t.Context(), ns("p"), syscall.SIGUSR1); !errors.Is(err, process.ErrNotRunning) {
 			t.Errorf("a stopped process: %v", err)
 		}
-		_ = w.StartProcess(t.Context(), ns("p"), true)
+		_ = w.StartProcess(t.Context(), byName, ns("p"), true)
 		w.spawner.take()
 		if err := w.SignalProcess(t.Context(), ns("p"), syscall.SIGUSR1); err != nil {
 			t.Error(err)
@@ -364,17 +373,18 @@ func TestSignalProcess(t *testing.T) {
 
 func TestStartProcessArgs(t *testing.T) {
 	inWorld(t, []config.Group{program("p", "run", manual)}, func(t *testing.T, w *world) {
-		if err := w.StartProcessArgs(t.Context(), ns("p"), "-x 'a b'", true); err != nil {
+		if err := w.StartProcessArgs(t.Context(), byName, ns("p"), "-x 'a b'", true); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.StartProcessArgs(t.Context(), ns("p"), "-y", true); !errors.Is(err, process.ErrAlreadyStarted) {
+		if err := w.StartProcessArgs(t.Context(), byName, ns("p"), "-y", true); !errors.Is(err,
+			process.ErrAlreadyStarted) {
 			t.Errorf("a second start: %v", err)
 		}
 		if got := w.Processes()[0].Info.ExtraArgs; got != "-x 'a b'" {
 			t.Errorf("arguments %q", got)
 		}
-		_ = w.StopProcess(t.Context(), ns("p"), true)
-		_ = w.StartProcessArgs(t.Context(), ns("p"), "", false)
+		_ = w.StopProcess(t.Context(), byName, ns("p"), true)
+		_ = w.StartProcessArgs(t.Context(), byName, ns("p"), "", false)
 		expect(t, "transcript", w.spawner.take(),
 			[]string{"0.0 spawn p -x a b", "1.0 SIGTERM p", "1.0 end p", "1.0 spawn p"})
 	})
@@ -386,7 +396,7 @@ func TestWriteStdin(t *testing.T) {
 			if err := w.WriteStdin(t.Context(), ns("p"), []byte("x")); !errors.Is(err, process.ErrNotRunning) {
 				t.Errorf("a stopped process: %v", err)
 			}
-			_ = w.StartProcess(t.Context(), ns("p"), true)
+			_ = w.StartProcess(t.Context(), byName, ns("p"), true)
 			w.events()
 			if err := w.WriteStdin(t.Context(), ns("p"), []byte("hello")); err != nil {
 				t.Error(err)
@@ -410,7 +420,7 @@ func TestDisableAutorestart(t *testing.T) {
 		if err := w.EnableAutorestart(t.Context(), ns("p")); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.StartProcess(t.Context(), ns("p"), false); err != nil {
+		if err := w.StartProcess(t.Context(), byName, ns("p"), false); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2500 * time.Millisecond)
@@ -465,12 +475,12 @@ func TestLists(t *testing.T) {
 		program("good", "run", manual, startSecs(1))}
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		w.Start()
-		err := w.StartList(t.Context(), w.Processes())
+		err := w.StartList(t.Context(), byGroup, w.Processes())
 		expectText(t, "error", fmt.Sprint(err),
 			"start bad: Exited too quickly (process log may have details), exit status 3")
 		expectText(t, "started", w.states(), "bad FATAL, good RUNNING")
-		_ = w.StopProcess(t.Context(), ns("good"), false) // The process is already stopping when StopList runs.
-		if err := w.StopList(t.Context(), w.Processes()); err != nil {
+		_ = w.StopProcess(t.Context(), byName, ns("good"), false) // The process is already stopping when StopList runs.
+		if err := w.StopList(t.Context(), byGroup, w.Processes()); err != nil {
 			t.Errorf("stop: %v", err)
 		}
 		expectText(t, "stopped", w.states(), "bad FATAL, good STOPPED")
@@ -500,7 +510,7 @@ func TestStopTellsWhetherAStartFollows(t *testing.T) {
 			p := w.current.Load().lexical()[0]
 			p.RestartSoon(caller.ReasonRestart, "a file has changed")
 			synctest.Wait()
-			if err := p.Stop(t.Context(), false); !errors.Is(err, process.ErrNotRunning) {
+			if err := p.Stop(t.Context(), byName, false); !errors.Is(err, process.ErrNotRunning) {
 				t.Errorf("a stop during the stop: %v", err)
 			}
 			expect(t, "a start follows", told, []string{"true", "false"})

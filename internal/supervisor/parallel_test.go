@@ -90,7 +90,7 @@ func TestStopEndsAllRunsAfterUpgrade(t *testing.T) {
 		w.Start()
 		w.spawner.take()
 		began := time.Now()
-		if err := w.StopProcess(t.Context(), ns("a"), true); err != nil {
+		if err := w.StopProcess(t.Context(), byName, ns("a"), true); err != nil {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took != 3*time.Second {
@@ -123,7 +123,7 @@ func TestParallelRunNeedsItsDependencies(t *testing.T) {
 		func(t *testing.T, w *world) {
 			w.Start()
 			time.Sleep(11 * time.Second)
-			if err := w.StopProcess(t.Context(), ns("db"), true); err != nil {
+			if err := w.StopProcess(t.Context(), byName, ns("db"), true); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(10 * time.Second)

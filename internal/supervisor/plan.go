@@ -64,8 +64,7 @@ func (u *update) planProcess(name string) Planned {
 	spec := u.spec(name)
 	m, err := u.current.Load().find(p.Namespec)
 	p.Running = err == nil && m.Info().State.IsRunning() && !u.sparesRun(m)
-	p.Starts = spec != nil && (spec.Autostart ||
-		p.Running && u.isManagedByMaster(u.name))
+	p.Starts = spec != nil && (u.Autostarts(spec) || p.Running && u.isManagedByMaster(u.name))
 	if err == nil && spec != nil && isReplica(spec) {
 		p.Starts = !m.stopRequested.Load() && !isJob(spec)
 		p.IsSpared = m.needsReplacement()

@@ -24,6 +24,8 @@ type Group struct {
 	Kind      config.Kind
 	Priority  int
 	Processes []Process // Processes is sorted by priority.
+	// Config is the active configuration, which the caller must not modify.
+	Config *config.Group
 }
 
 // State returns the state of the daemon.
@@ -67,7 +69,7 @@ type Counted struct {
 	Process
 	Counts child.Counts
 	// Resident is the memory use in bytes of the process and its descendants at the last memory_restart check.
-	// It is 0 without that option.
+	// It is 0 for a process that is not checked.
 	Resident int64
 	// MemoryRestarts counts the restarts caused by memory_restart.
 	MemoryRestarts uint64
@@ -234,6 +236,7 @@ func (g *group) describe() Group {
 		Kind:      g.config.Kind,
 		Priority:  g.config.Priority,
 		Processes: processes(g.byPriority),
+		Config:    &g.config,
 	}
 }
 

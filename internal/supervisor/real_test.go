@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -84,7 +85,7 @@ stderr_logfile=DIR/err
 		}
 		part.Close()
 	}
-	if err := s.StopProcess(t.Context(), process.ParseNamespec("sleep"), true); err != nil {
+	if err := s.StopProcess(t.Context(), intent.Command{}, process.ParseNamespec("sleep"), true); err != nil {
 		t.Error(err)
 	}
 	log := read(t, s.Path("main.log"))
@@ -144,8 +145,10 @@ func BenchmarkStartStop(b *testing.B) {
 		"[program:p]\ncommand=/bin/sleep 1000\nnumprocs=100\nprocess_name=%(program_name)s%(process_num)d\n"+
 			"startsecs=0\nautostart=false\nstdout_logfile=NONE\nstderr_logfile=NONE\n", nil)
 	costtest.Guard(b, costtest.Budget{Allocs: 18_000, Calls: 600}, func() {
-		for _, f := range []func(context.Context, bool) ([]supervisor.Result, error){s.StartAll, s.StopAll} {
-			if list, err := f(b.Context(), true); err != nil || len(list) != 100 {
+		for _, f := range []func(context.Context, intent.Command, bool) ([]supervisor.Result, error){
+			s.StartAll, s.StopAll,
+		} {
+			if list, err := f(b.Context(), intent.Command{}, true); err != nil || len(list) != 100 {
 				b.Fatal(len(list), err)
 			}
 		}

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -16,7 +17,8 @@ func WithRefusals(ctx context.Context, refusals map[process.Namespec]error) cont
 
 // applyUnlessRefused applies an operation to the processes in list for which ctx has no refusal.
 func applyUnlessRefused(
-	ctx context.Context, apply func(context.Context, []*proc, bool) ([]Result, error), list []*proc, wait bool,
+	ctx context.Context, cmd intent.Command, apply func(context.Context, intent.Command, []*proc, bool) ([]Result, error),
+	list []*proc, wait bool,
 ) ([]Result, error) {
 	refusals, _ := ctx.Value(refusalsKey{}).(map[process.Namespec]error)
 	var permitted []*proc
@@ -28,6 +30,6 @@ func applyUnlessRefused(
 			permitted = append(permitted, m)
 		}
 	}
-	results, err := apply(ctx, permitted, wait)
+	results, err := apply(ctx, cmd, permitted, wait)
 	return append(results, refused...), err
 }

@@ -2,11 +2,13 @@ package supervisor
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 )
@@ -17,10 +19,18 @@ type elsewhere struct{ pay atomic.Int64 }
 func (e *elsewhere) status() dependency.Status {
 	return dependency.Status{State: process.State(e.pay.Load())}
 }
-func (e *elsewhere) Managed(string) bool           { return false }
-func (e *elsewhere) Sequence(process.Namespec) int { return 0 }
-func (e *elsewhere) StoppingGroup(string)          {}
-func (e *elsewhere) UpdatingGroup(string) func()   { return func() {} }
+func (e *elsewhere) Managed(string) bool                         { return false }
+func (e *elsewhere) MayRetryHere(process.Namespec) bool          { return false }
+func (e *elsewhere) IsLeftToPeers(string) bool                   { return false }
+func (e *elsewhere) Sequence(process.Namespec) int               { return 0 }
+func (e *elsewhere) StoppingSpreadGroup(string)                  {}
+func (e *elsewhere) StoppingGroup(string)                        {}
+func (e *elsewhere) Stopping(intent.Command, []process.Namespec) {}
+func (e *elsewhere) UpdatingGroup(string) func()                 { return func() {} }
+
+func (e *elsewhere) Autostarts(_ *config.Config, spec *process.Spec) bool { return spec.Autostart }
+
+func (e *elsewhere) Book(process.Namespec) intent.Book { return nil }
 
 func (e *elsewhere) DesiredState(process.Namespec) (isKept, isStopped bool) { return false, false }
 func (e *elsewhere) AwaitDesiredState(context.Context)                      {}
@@ -70,5 +80,33 @@ func TestGroupOnSeveralNodes(t *testing.T) {
 		w.CheckNeeds()
 		time.Sleep(5 * time.Second)
 		expectText(t, "when it has failed", w.states(), "bank STARTING, shop:cart RUNNING, till RUNNING, web RUNNING")
+	})
+}
+
+// lagging is a fake cluster that manages every group, and handles announcements only when someone waits for them.
+type lagging struct {
+	elsewhere
+	announced, handled atomic.Int64
+}
+
+func (l *lagging) Managed(string) bool               { return true }
+func (l *lagging) AwaitDesiredState(context.Context) { l.handled.Store(l.announced.Load()) }
+
+func (l *lagging) UpdatingGroup(string) func() {
+	l.announced.Add(1)
+	return func() {}
+}
+
+func TestAddGroupWaitsForDesiredState(t *testing.T) {
+	cfg := &config.Config{Groups: []config.Group{program("web", "run", func(s *process.Spec) { s.Autostart = false })}}
+	var remote lagging
+	inWorldOf(t, cfg, func(d *Deps) { d.Remote = &remote }, func(t *testing.T, w *world) {
+		w.Start()
+		if err := errors.Join(w.RemoveGroup(t.Context(), "web"), w.AddGroup(t.Context(), "web")); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := remote.handled.Load(), remote.announced.Load(); got != want || want == 0 {
+			t.Errorf("the cluster has handled %d of %d announcements", got, want)
+		}
 	})
 }

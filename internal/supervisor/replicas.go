@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -82,6 +83,9 @@ func (s *Supervisor) StartReplica(ctx context.Context, name process.Namespec) er
 		err = process.ErrDisabled
 	default:
 		m.stopRequested.Store(false)
+		if s.endsStopOfAll(m) {
+			s.noteStart(ctx, intent.Command{IsFromCluster: true})
+		}
 		if !s.offers.postponeStart(m) {
 			err = s.startHeld(ctx, name, isDown)
 		}
@@ -128,11 +132,10 @@ func (s *Supervisor) StopReplica(ctx context.Context, name process.Namespec) err
 		return err
 	}
 	m.stopRequested.Store(true)
-	// The new context lacks the marks of ForCluster and ForRestart, with which the replica could run again.
-	kind, reason := caller.Reason(ctx)
-	ctx = caller.WithReason(caller.With(context.Background(), caller.From(ctx)), kind, reason)
+	// After a stop by the cluster or by a restart, the replica could run again. This one counts as a user's stop.
+	stop := forCommand(intent.Command{}, s.stop)
 	// applyToOne looks the name up again, because an update may have started a successor before the request was set.
-	err = s.applyToOne(ctx, "stop", name, s.stop, false)
+	err = s.applyToOne(context.WithoutCancel(ctx), "stop", name, stop, false)
 	if errors.Is(err, process.ErrNotRunning) || errors.Is(err, child.ErrClosed) {
 		return nil
 	}

@@ -25,6 +25,8 @@ type offers struct {
 	reserved map[process.Namespec]map[string]*reservedReplica
 	// outdated lists the programs that are published with IsOutdated.
 	outdated []process.Namespec
+	// soleAccess lists the programs that are published with NeedsSoleAccess.
+	soleAccess []process.Namespec
 }
 
 func newOffers(scheduler ReplicaScheduler) *offers {
@@ -74,6 +76,20 @@ func (o *offers) setOutdated(names []process.Namespec) (affected []process.Names
 	return affected
 }
 
+// SetSoleAccess replaces the list of the programs of an app that are published with NeedsSoleAccess.
+func (s *Supervisor) SetSoleAccess(app string, names []process.Namespec) {
+	o := s.offers
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.soleAccess = slices.DeleteFunc(o.soleAccess, func(name process.Namespec) bool { return name.Group == app })
+	o.soleAccess = append(o.soleAccess, names...)
+	for name, p := range o.programs {
+		if name.Group == app {
+			o.publish(p)
+		}
+	}
+}
+
 // offerPrograms publishes the active templates and retired jobs of a group, and withdraws its other programs. The
 // caller must hold mu.
 func (s *Supervisor) offerPrograms(group string) {
@@ -100,10 +116,12 @@ func (s *Supervisor) offerPrograms(group string) {
 			ReplicaOptions: t.ReplicaOptions,
 			Web:            t.First.Web,
 			Version:        t.Version,
+			IsInSet:        s.IsInSet(group),
 			ReadAt:         t.ReadAt,
 			Spared:         g.sparedNames(t.Program),
 			IsDisabled:     s.disabled[t.First.QualifiedProgram()],
 			IsManualTask:   t.First.IsTask,
+			HasNamesake:    slices.ContainsFunc(g.procs, func(m *proc) bool { return m.spec.Name == group && !m.isReplica() }),
 		}
 		for _, service := range t.First.Services {
 			p.Services = append(p.Services, service.Name)
@@ -177,6 +195,7 @@ func (o *offers) set(p process.ReplicatedProgram) {
 func (o *offers) publish(p process.ReplicatedProgram) {
 	p.Replacing = slices.Sorted(maps.Keys(o.reserved[p.Name()]))
 	p.IsOutdated = p.IsRetired || slices.Contains(o.outdated, p.Name())
+	p.NeedsSoleAccess = slices.Contains(o.soleAccess, p.Name())
 	before := o.programs[p.Name()]
 	o.programs[p.Name()] = p
 	if o.scheduler != nil && !p.Equal(&before) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
@@ -41,7 +42,7 @@ func TestRealReplica(t *testing.T) {
 	must(s.RemoveReplica(ctx, name))
 	supervisortest.Until(t, "the replica is gone", func() bool { return s.States() == "" })
 	must(s.AddReplica(ctx, program, 1, 20002))
-	must(s.StartProcess(ctx, name, true))
+	must(s.StartProcess(ctx, intent.Command{}, name, true))
 	awaitLog("old 20001\nnew 20001\nnew 20002\n")
 	if logs, _ := filepath.Glob(s.Path("logs/*.log")); len(logs) != 2 {
 		t.Errorf("the logs are %v, want one for stdout and one for stderr", logs)

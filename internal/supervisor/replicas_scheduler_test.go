@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -30,6 +31,9 @@ type replicaWorld struct {
 	transcript []string      // transcript has the events, offers and requests that the scheduler has received.
 	webState   process.State // webState is the best state of a replica of web in the cluster.
 	failure    error         // failure, if not nil, is the result of all requests.
+
+	// awaitDependents is the result of WatchDependents.
+	awaitDependents func(context.Context)
 }
 
 // withReplicas runs f with a started Supervisor for the programs. change may be nil.
@@ -129,25 +133,26 @@ func (w *replicaWorld) setWebState(state process.State) {
 func (w *replicaWorld) ProgramChanged(p process.ReplicatedProgram) { w.note("offer %v", p.Replacing) }
 func (w *replicaWorld) ProgramRemoved(process.Namespec)            { w.note("withdraw") }
 func (w *replicaWorld) StoppedHere() []process.Namespec            { return nil }
-func (w *replicaWorld) StoppedByAll() []process.Namespec           { return nil }
+func (w *replicaWorld) Book(process.Namespec) intent.Book          { return nil }
+func (w *replicaWorld) StopOfAllChanged(bool)                      {}
 func (w *replicaWorld) Knows(name process.Namespec) bool {
 	return strings.HasPrefix(name.Process, "web")
 }
 
-func (w *replicaWorld) Start(ctx context.Context, names []process.Namespec, _ bool) []error {
+func (w *replicaWorld) Start(ctx context.Context, _ intent.Command, names []process.Namespec, _ bool) []error {
 	w.note("request start %v", names)
 	return w.order(ctx, names, w.StartReplica)
 }
 
-func (w *replicaWorld) Stop(ctx context.Context, names []process.Namespec, _ bool) []error {
+func (w *replicaWorld) Stop(ctx context.Context, _ intent.Command, names []process.Namespec, _ bool) []error {
 	w.note("request stop %v", names)
 	return w.order(ctx, names, w.StopReplica)
 }
 
 func (w *replicaWorld) ClaimStops(
-	_ context.Context, names []process.Namespec, isAfterFailure bool, _ func(process.Namespec, string),
+	_ context.Context, names []process.Namespec, terms process.BatchTerms, _ func(process.Namespec, string),
 ) ([]process.Namespec, func(), error) {
-	if isAfterFailure {
+	if terms.IsAfterFailure {
 		return nil, nil, errors.New("another replacement has failed")
 	}
 	return names[:min(len(names), max(w.budget, 1))], func() {}, nil
@@ -160,10 +165,14 @@ func (w *replicaWorld) order(
 	for i, name := range names {
 		errs[i] = w.failure
 		if _, err := w.Process(name); err == nil && w.failure == nil {
-			errs[i] = send(ForCluster(ctx), name)
+			errs[i] = send(ctx, name)
 		}
 	}
 	return errs
+}
+
+func (w *replicaWorld) WatchDependents(process.Namespec, []dependency.Run) func(context.Context) {
+	return w.awaitDependents
 }
 
 func (w *replicaWorld) AddMissing(missing *dependency.Missing, need process.Dependency) bool {

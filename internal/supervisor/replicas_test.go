@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
@@ -54,36 +55,36 @@ func TestReplicaRequests(t *testing.T) {
 	withReplicas(t, grouped("web run;replicas=2"), nil, func(t *testing.T, w *replicaWorld) {
 		ctx := t.Context()
 		w.run(0)
-		w.must(w.StopProcess(ctx, ns("g:web_1"), true))
-		w.must(w.StartProcess(ctx, ns("g:web"), true))
+		w.must(w.StopProcess(ctx, byName, ns("g:web_1"), true))
+		w.must(w.StartProcess(ctx, byName, ns("g:web"), true))
 		w.expectSeen("other nodes", "request stop [g:web_1], request start [g:web]")
-		if err := w.StartProcessArgs(ctx, ns("g:web_1"), "-v", true); !errors.Is(err, ErrReplicaArgs) {
+		if err := w.StartProcessArgs(ctx, byName, ns("g:web_1"), "-v", true); !errors.Is(err, ErrReplicaArgs) {
 			t.Errorf("extra arguments: %v", err)
 		}
 
-		restart, done := ForRestart(ctx)
-		w.must(w.StopProcess(restart, ns("g:web_0"), true))
-		w.must(w.StartProcess(restart, ns("g:web_0"), true))
+		restart, done := ForRestart(ctx, byName)
+		w.must(w.StopProcess(t.Context(), restart, ns("g:web_0"), true))
+		w.must(w.StartProcess(t.Context(), restart, ns("g:web_0"), true))
 		done()
 		w.expectSeen("restart", "offer [web_0], STOPPING web_0, STOPPED web_0, STARTING web_0, RUNNING web_0, offer []")
 
-		restart, done = ForRestart(ctx)
-		w.must(w.StopProcess(restart, ns("g:web_0"), true))
-		w.must(w.StopProcess(ctx, ns("g:web_0"), true))
-		if err := w.StartProcess(restart, ns("g:web_0"), true); !errors.Is(err, errRestartCanceled) {
+		restart, done = ForRestart(ctx, byName)
+		w.must(w.StopProcess(t.Context(), restart, ns("g:web_0"), true))
+		w.must(w.StopProcess(ctx, byName, ns("g:web_0"), true))
+		if err := w.StartProcess(t.Context(), restart, ns("g:web_0"), true); !errors.Is(err, errRestartCanceled) {
 			t.Errorf("a restart after a later stop: %v", err)
 		}
 		done()
 		w.expectSeen("stop", "offer [web_0], STOPPING web_0, STOPPED web_0, request stop [g:web_0], offer []")
 
-		_, err := w.StartAll(ctx, false)
+		_, err := w.StartAll(ctx, byName, false)
 		w.must(err)
 		w.expectSeen("start all", "request start [g:web_0], STARTING web_0")
-		w.must(w.StopProcess(ForCluster(ctx), ns("g:web_0"), true))
+		w.must(w.StopProcess(ctx, fromCluster, ns("g:web_0"), true))
 		w.expectSeen("stop by the cluster", "STOPPING web_0, STOPPED web_0")
 
 		w.failure = errors.New("no Master")
-		results, err := w.StopGroup(ctx, "g", true)
+		results, err := w.StopGroup(ctx, byName, "g", true)
 		if err != nil || len(results) != 1 || results[0].Err != w.failure {
 			t.Errorf("a stop that is not stored: %v, %v", results, err)
 		}
@@ -100,7 +101,7 @@ func TestDisableReplicas(t *testing.T) {
 		}
 		w.run(0)
 		w.must(w.SetDisabled(t.Context(), "web", true))
-		w.must(w.StopProcess(t.Context(), ns("g:web_0"), true))
+		w.must(w.StopProcess(t.Context(), byName, ns("g:web_0"), true))
 		w.expectSeen("the stop is local", "offer [], STOPPING web_0, STOPPED web_0")
 	})
 }
@@ -127,12 +128,12 @@ func TestReplicatedJob(t *testing.T) {
 		check("added", false, 0)
 		w.must(w.StartReplica(ctx, name))
 		check("catch_up", true, 1)
-		w.must(w.StopProcess(ctx, name, true))
+		w.must(w.StopProcess(ctx, byName, name, true))
 		check("stopped", false, 1)
-		_, err := w.StartAll(ctx, true)
+		_, err := w.StartAll(ctx, byName, true)
 		w.must(err)
 		check("start all", true, 1)
-		w.must(w.StartProcess(ctx, ns("g:web"), true))
+		w.must(w.StartProcess(ctx, byName, ns("g:web"), true))
 		check("named start", true, 2)
 		for how, apply := range updateMethods {
 			w.configure(grouped(job + ";environment=HOW=" + how))
@@ -155,11 +156,11 @@ func TestDependencyOnReplicas(t *testing.T) {
 			w.expectSeen("none is left", "STOPPING proxy, STOPPED proxy, STARTING proxy")
 			w.setWebState(process.Running)
 			w.take()
-			_, err := w.StopAll(t.Context(), true)
+			_, err := w.StopAll(t.Context(), byName, true)
 			w.must(err)
 			w.expectSeen("stop order", "offer [web_0 web_1], STOPPING proxy, STOPPING web_0, "+
 				"request stop [g:web_0 g:web_1], offer [], STOPPED proxy, STOPPED web_0")
-			w.must(w.StartProcess(t.Context(), ns("g:proxy"), true))
+			w.must(w.StartProcess(t.Context(), byName, ns("g:proxy"), true))
 			w.expectSeen("a dependent starts no replica", "STARTING proxy, RUNNING proxy")
 		})
 	}
@@ -170,8 +171,8 @@ func TestReplicasInUpgrade(t *testing.T) {
 		w.run(0, 1, 2)
 		w.must(w.AddReplica(t.Context(), ns("g:web"), 3, 0))
 		w.must(w.RemoveReplica(t.Context(), ns("g:web_1")))
-		restart, _ := ForRestart(t.Context())
-		w.must(w.StopProcess(restart, ns("g:web_2"), false))
+		restart, _ := ForRestart(t.Context(), byName)
+		w.must(w.StopProcess(t.Context(), restart, ns("g:web_2"), false))
 		w.upgrade(func() { w.take() })
 		w.expectSeen("after the upgrade", "offer []")
 		w.Supervisor.Start()
@@ -237,4 +238,18 @@ func TestStopOfReplicaReportsCancelledStart(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStartAllRunsNoReplicatedTask(t *testing.T) {
+	const programs = "[group:g]\nprograms=web\n[program:web]\ncommand=/bin/true\nreplicas=1\n" +
+		"autostart=false\nautorestart=false\n"
+	withReplicas(t, programs, nil, func(t *testing.T, w *replicaWorld) {
+		w.must(w.AddReplica(t.Context(), ns("g:web"), 0, 0))
+		if results, err := w.StartAll(t.Context(), intent.Command{}, false); err != nil || len(results) > 0 {
+			t.Errorf("start all: got %v, %v, want no result", results, err)
+		}
+		if results, err := w.StartGroup(t.Context(), intent.Command{}, "g", false); err != nil || len(results) != 1 {
+			t.Errorf("start g:*: got %v, %v, want the result of the task", results, err)
+		}
+	})
 }

@@ -163,7 +163,7 @@ func TestTrialRestartsReplicas(t *testing.T) {
 		const one = "offer [web_0], STOPPING web_0, STOPPED web_0, STARTING web_0, offer [], RUNNING web_0"
 		w.expectSeen("events", one+", "+strings.ReplaceAll(one, "0", "1"))
 		w.must(w.RemoveReplica(t.Context(), ns("g:web_0")))
-		w.must(w.StopProcess(t.Context(), ns("g:web_1"), true))
+		w.must(w.StopProcess(t.Context(), byName, ns("g:web_1"), true))
 		w.must(trial.Soak(t.Context(), soak))
 		expectText(t, "left", fmt.Sprint(trial.Result().Left), "[g:web_1 was stopped on request, and stays stopped]")
 	})

@@ -60,8 +60,8 @@ func TestRestartOnDeploy(t *testing.T) {
 		w.upgrade(func() {})
 		w.Supervisor.Start()
 		expect("after an upgrade", 1, 1)
-		w.must(w.StopProcess(ctx, ns("g:web_0"), true))
-		w.must(w.StartProcess(ctx, ns("g:web_0"), true))
+		w.must(w.StopProcess(ctx, byName, ns("g:web_0"), true))
+		w.must(w.StartProcess(ctx, byName, ns("g:web_0"), true))
 		expect("after a start", 2, 2)
 
 		site.app.Version++

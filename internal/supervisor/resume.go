@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -12,9 +13,9 @@ import (
 // schedule.
 
 // ResumeJob resumes the schedule of a job without running it, and returns the job as it is then.
-func (s *Supervisor) ResumeJob(ctx context.Context, ns process.Namespec) (process.Info, error) {
-	if m, err := s.findReplica(ns); err == nil && isJob(m.spec) && s.isForScheduler(ctx, ns, true) {
-		if err := s.requestSchedule(ctx, ns); err != nil {
+func (s *Supervisor) ResumeJob(ctx context.Context, cmd intent.Command, ns process.Namespec) (process.Info, error) {
+	if m, err := s.findReplica(ns); err == nil && isJob(m.spec) && s.isForScheduler(cmd, ns, true) {
+		if err := s.requestSchedule(ctx, cmd, ns); err != nil {
 			return m.Info(), fmt.Errorf("resume %s: %w", ns, err)
 		}
 		return m.Info(), nil
@@ -24,14 +25,14 @@ func (s *Supervisor) ResumeJob(ctx context.Context, ns process.Namespec) (proces
 		if !isJob(m.spec) {
 			return nil, ErrNoSchedule
 		}
-		_, err := s.withClusterSchedule(true, s.withDesiredState(true, resumeSchedule))(ctx, m)
+		_, err := s.withClusterSchedule(cmd, true, s.withDesiredState(cmd, true, resumeSchedule))(ctx, m)
 		info = m.Info()
 		return nil, err
 	}, false)
 	return info, err
 }
 
-func resumeSchedule(ctx context.Context, m *proc) (waitFunc, error) {
+func resumeSchedule(ctx context.Context, _ intent.Command, m *proc) (waitFunc, error) {
 	if m.Info().Disabled {
 		return nil, process.ErrDisabled
 	}
@@ -41,20 +42,10 @@ func resumeSchedule(ctx context.Context, m *proc) (waitFunc, error) {
 
 // stopUnnamed stops a process for a request that does not name it. If a start is to follow, a job gets its schedule
 // back at once. Otherwise an upgrade between the two steps would run the job.
-func (s *Supervisor) stopUnnamed(ctx context.Context, m *proc) (waitFunc, error) {
-	finish, err := s.stop(ctx, m)
-	if pendingRestart(ctx) != nil && m.spec.RunsOnSchedule() && !m.isStoppedReplica() {
-		_, _ = resumeSchedule(ctx, m) // The start that follows reports a failure.
+func (s *Supervisor) stopUnnamed(ctx context.Context, cmd intent.Command, m *proc) (waitFunc, error) {
+	finish, err := s.stop(ctx, cmd, m)
+	if cmd.Restart != nil && m.spec.RunsOnSchedule() && !m.isStoppedReplica() {
+		_, _ = resumeSchedule(ctx, cmd, m) // The start that follows reports a failure.
 	}
 	return finish, err
 }
-
-type namingJobs struct{}
-
-// NamingJobs returns a context for StartList and StopList whose lists a user has named. StartList then runs jobs at
-// once.
-func NamingJobs(ctx context.Context) context.Context {
-	return context.WithValue(ctx, namingJobs{}, true)
-}
-
-func namesJobs(ctx context.Context) bool { return ctx.Value(namingJobs{}) != nil }

@@ -128,6 +128,14 @@ func (u *update) batches() [][]string {
 	for _, spec := range u.target.Specs {
 		specs[spec.Name] = []*process.Spec{spec}
 	}
+	if u.hasDependencies() { // The removed processes follow the others, dependents first.
+		isRemoved := func(name string) bool { return specs[name] == nil }
+		removed := slices.DeleteFunc(u.active(stale), func(m *proc) bool { return !isRemoved(m.spec.Name) })
+		stale = slices.DeleteFunc(stale, isRemoved)
+		for _, m := range u.dependentsFirst(removed) {
+			stale = append(stale, m.spec.Name)
+		}
+	}
 	var batches [][]string
 	batchOf := map[string]int{}
 	for _, name := range sortNamesByDependency(stale, specs) {

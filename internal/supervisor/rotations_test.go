@@ -112,10 +112,10 @@ func TestLogsAreRotatedLater(t *testing.T) {
 			want string
 		}{{10 * time.Minute, ""}, {2 * time.Hour, "text"}} {
 			written(tt.age)
-			if err := w.StartProcess(t.Context(), ns("a"), true); err != nil || old() != tt.want {
+			if err := w.StartProcess(t.Context(), byName, ns("a"), true); err != nil || old() != tt.want {
 				t.Errorf("after %s: %q, want %q, %v", tt.age, old(), tt.want, err)
 			}
-			if err := w.StopProcess(t.Context(), ns("a"), true); err != nil {
+			if err := w.StopProcess(t.Context(), byName, ns("a"), true); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -28,8 +28,10 @@ type Saved struct {
 	Sockets  []SavedHeldSocket `json:"sockets,omitempty"`
 	// Syslog holds the messages that have not yet been sent to remote syslog servers.
 	Syslog map[string][][]byte `json:"syslog,omitempty"`
-	// ReplicaLogs has the paths of the AUTO log files of replicas, including those that have left the node.
+	// ReplicaLogs has the paths of the AUTO log files that later processes continue, by autoLogKey.
 	ReplicaLogs map[string]string `json:"replica_logs,omitempty"`
+	// HoldsStopOfAll is the result of Supervisor.HoldsStopOfAll.
+	HoldsStopOfAll bool `json:"stop_of_all,omitempty"`
 
 	// Addresses are the virtual IP addresses that the daemon has added to the host.
 	Addresses []process.Address `json:"addresses,omitempty"`
@@ -55,7 +57,7 @@ type SavedProcess struct {
 	// StartedSpec is the spec of the latest start, if restart_on_deploy=false has kept the process through a deploy.
 	StartedSpec *process.Spec `json:"started_spec,omitempty"`
 	// AppDefaults belongs to the spec of the latest start, whose program may have been changed or removed since. It is
-	// nil outside an app, and in the state of an earlier release.
+	// nil outside an app.
 	AppDefaults *process.AppDefaults `json:"app_defaults,omitempty"`
 	// Logs holds the effective stdout and stderr settings if the configuration says AUTO. Otherwise it is nil.
 	Logs *[2]process.LogSpec `json:"logs,omitempty"`
@@ -70,9 +72,8 @@ type SavedProcess struct {
 	Due *process.Cause `json:"due,omitempty"`
 	// Files is the state of the restart_on_change files when a change was last handled.
 	Files filewatch.Files `json:"files,omitzero"`
-	// FileChanged names a file with an unhandled change. It serves older releases, which do not read Files.
-	FileChanged string      `json:"file_changed,omitempty"`
-	Actor       child.Saved `json:"actor"`
+	Actor child.Saved     `json:"actor"`
+	release07Process
 }
 
 // SavedSocket is the state of a listening socket during an in-place upgrade.
@@ -89,7 +90,8 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	s.background.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	saved := Saved{Loaded: s.loaded.Load().Save(), ReplicaLogs: s.replicaLogs.Snapshot()}
+	saved := Saved{Loaded: s.loaded.Load().Save(), ReplicaLogs: s.earlierLogs.Snapshot()}
+	saved.HoldsStopOfAll = s.HoldsStopOfAll()
 	for program, on := range s.disabled {
 		if on {
 			saved.Disabled = append(saved.Disabled, program)
@@ -107,6 +109,9 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	for _, g := range groups {
 		one := SavedGroup{Config: g.config}
 		for _, m := range g.procs {
+			if m.cancelClusterWait() { // The next binary would not continue the wait, and so never end it.
+				s.releaseStop(m)
+			}
 			p, err := m.freeze(ctx)
 			one.Processes = append(one.Processes, p)
 			failed = append(failed, err)
@@ -150,9 +155,7 @@ func (m *proc) freeze(ctx context.Context) (SavedProcess, error) {
 	if m.effectiveSpec != m.spec {
 		saved.Logs = &[2]process.LogSpec{m.effectiveSpec.Stdout, m.effectiveSpec.Stderr}
 	}
-	if m.files != nil {
-		saved.Files, saved.FileChanged = m.files.Known(), m.files.End()
-	}
+	saved.Files = m.stopWatchingFiles()
 	var err error
 	saved.Actor, err = m.Freeze(ctx)
 	if m.NextSpec() != nil {
@@ -204,7 +207,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 		s.disabled[program] = true
 	}
 	for key, path := range saved.ReplicaLogs {
-		s.replicaLogs.Store(key, path)
+		s.earlierLogs.Store(key, path)
 	}
 	s.sockets.restore(saved.Sockets, s.deps.Log.Logger)
 	var fresh []*group
@@ -214,6 +217,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 				"%d of %d processes were saved", one.Config.Name, len(one.Processes),
 				len(one.Config.Specs))
 		}
+		s.restoreOptOuts(&one)
 		one.restoreAppDefaults()
 		one.restoreTasks()
 		g, err := s.buildGroup(one.Config, &one)

@@ -53,7 +53,7 @@ func TestNothingHappensBeforeStart(t *testing.T) {
 		"[eventlistener:ears]\ncommand=listen\nevents=PROCESS_STATE\nstartsecs=0\nstderr_logfile=NONE\n"
 	inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
 		w.Start()
-		if err := w.StopProcess(t.Context(), ns("db"), true); err != nil {
+		if err := w.StopProcess(t.Context(), byName, ns("db"), true); err != nil {
 			t.Fatal(err)
 		}
 		w.events()

@@ -126,7 +126,7 @@ func TestSocketThatCannotBeMade(t *testing.T) {
 			t.Errorf("%q, %v", p.Info.SpawnErr, err)
 		}
 		other.Close()
-		if err := w.StartProcess(t.Context(), ns("f"), true); err != nil {
+		if err := w.StartProcess(t.Context(), byName, ns("f"), true); err != nil {
 			t.Error(err)
 		}
 	})

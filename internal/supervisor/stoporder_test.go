@@ -27,7 +27,7 @@ func TestTurns(t *testing.T) {
 		expectText(t, "states", w.states(), "api RUNNING, cron RUNNING, db RUNNING, web RUNNING")
 		w.spawner.take()
 		w.events()
-		if err := w.StopProcess(t.Context(), ns("db"), true); err != nil {
+		if err := w.StopProcess(t.Context(), byName, ns("db"), true); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
@@ -37,12 +37,12 @@ func TestTurns(t *testing.T) {
 		// All three processes are STOPPING before the first can exit and restart.
 		expect(t, "events", w.events()[:3], []string{"STOPPING db", "STOPPING api", "STOPPING web"})
 		expectText(t, "states", w.states(), "api STARTING, cron RUNNING, db STOPPED, web STARTING")
-		if err := w.StartProcess(t.Context(), ns("db"), true); err != nil {
+		if err := w.StartProcess(t.Context(), byName, ns("db"), true); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
 		expect(t, "start of db", w.spawner.take(), []string{"4.0 spawn db", "5.0 spawn api", "6.0 spawn web"})
-		if _, err := w.StopAll(t.Context(), true); err != nil {
+		if _, err := w.StopAll(t.Context(), byName, true); err != nil {
 			t.Fatal(err)
 		}
 		expectText(t, "states", w.states(), "api STOPPED, cron STOPPED, db STOPPED, web STOPPED")

@@ -2,11 +2,11 @@ package supervisor
 
 import (
 	"context"
-	"fmt"
+	"slices"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
 // A roll-out never starts a process that was stopped on request, so a replacement process inherits the stop.
@@ -15,12 +15,9 @@ import (
 // stopRequest is one request to stop a process. An update compares pointers to tell a new request from an old one.
 type stopRequest struct {
 	by          caller.Caller
+	via         intent.Via
 	isPersisted bool // isPersisted is true if the request was recorded as the desired state.
 }
-
-// errRestartCanceled is the result of a restart whose process another caller has stopped.
-var errRestartCanceled = fmt.Errorf("%w: another request stopped the process during the restart",
-	ErrAbnormalTermination)
 
 // inheritedStop records whether a process was stopped on request before a roll-out replaces it. The new process
 // inherits this state, so that it stays stopped too.
@@ -29,23 +26,30 @@ type inheritedStop struct {
 	// byUser is true if the stop is also persisted across daemon restarts, through restore_state or the job
 	// state.
 	byUser bool
+	// via tells a "stop all", which ends with the daemon, from the stops that a job keeps beyond that.
+	via intent.Via
 }
 
 func (s *Supervisor) readInheritedStop(m *proc) inheritedStop {
 	info := m.Info()
 	desired, isRecorded := s.lookupDesired(m.spec)
-	return inheritedStop{stopped: s.isStoppedOnRequest(m, &info), byUser: isRecorded && !desired.Run || isJob(m.spec)}
+	stop := inheritedStop{stopped: s.isStoppedOnRequest(m, &info), byUser: isRecorded && !desired.Run || isJob(m.spec)}
+	if s.jobs.get(m.namespec().String()).IsStoppedByAll {
+		stop.via = intent.ByAll
+	}
+	return stop
 }
 
 // keepStopped marks a new process as stopped on request, because its predecessor was.
 func (s *Supervisor) keepStopped(ctx context.Context, m *proc, stop inheritedStop) {
 	m.stopRequested.Store(true)
+	s.mirrorStops(m)
 	if stop.byUser {
-		s.recordDesiredRun(ctx, false, m)
+		s.recordDesiredRun(ctx, intent.Command{Via: stop.via}, false, m)
 	}
 	if isJob(m.spec) {
 		// The stop ends the schedule. Its error only says that the job is not running.
-		_ = m.Stop(ctx, false)
+		_ = m.Stop(ctx, intent.Command{}, false)
 	}
 }
 
@@ -66,13 +70,13 @@ func (u *update) inheritLaterStops(old, fresh []*proc) {
 			continue
 		}
 		ctx := caller.With(u.work, stop.by)
-		u.keepStopped(ctx, m, inheritedStop{stopped: true, byUser: stop.isPersisted})
+		u.keepStopped(ctx, m, inheritedStop{stopped: true, byUser: stop.isPersisted, via: stop.via})
 		m.lastStop.Store(stop)
 		if !stop.isPersisted {
 			continue
 		}
 		// The removal of a group withdraws the cluster-wide stops of its jobs, so the stop is shared again.
-		err := u.shareSchedules(ctx, false, m)
+		err := u.shareSchedules(ctx, intent.Command{Via: stop.via}, false, m)
 		if err != nil {
 			u.deps.Log.Warn("cannot keep the job stopped on the other nodes; stop it again",
 				"process", m.namespec().String(), "error", err)
@@ -87,28 +91,35 @@ func (s *Supervisor) IsStopRequested(ns process.Namespec) bool {
 	return err == nil && m.stopRequested.Load()
 }
 
-// isRestartCanceled reports whether ctx belongs to a restart, and another request has stopped the process since the
-// restart's own stop.
-func (m *proc) isRestartCanceled(ctx context.Context) bool {
-	restart := pendingRestart(ctx)
-	if restart == nil {
-		return false
-	}
-	_, isCovered := restart.covered.Load(m.namespec())
-	return isCovered && m.stopRequested.Load()
-}
-
 // recordStopRequest records a request to stop a process. It is called before the stop, so that a Trial either
 // sees the request or starts the process before the stop arrives.
-func (m *proc) recordStopRequest(ctx context.Context) {
+func (m *proc) recordStopRequest(ctx context.Context, cmd intent.Command) {
 	// The cluster stops only one run of a replicated job, for example to move it. StopReplica ends the schedule.
-	if pendingRestart(ctx) != nil || m.isReplica() && isJob(m.spec) && child.IsForCluster(ctx) {
+	if cmd.Restart != nil || m.isReplica() && isJob(m.spec) && cmd.IsFromCluster {
 		return
 	}
-	m.lastStop.Store(&stopRequest{by: caller.From(ctx)})
+	m.lastStop.Store(&stopRequest{by: caller.From(ctx), via: cmd.Via})
 	m.stopRequested.Store(true)
 	if m.Info().Again {
 		m.ExpectStart(false)
+	}
+}
+
+// announceStop tells the cluster of a user's stop before it begins, so that the cluster records the command and not just
+// its effect.
+func (s *Supervisor) announceStop(ctx context.Context, cmd intent.Command, list ...*proc) {
+	by := caller.From(ctx)
+	if s.deps.Remote == nil || cmd.IsFromCluster || cmd.Restart != nil || by.Rollout != "" || ctx.Err() != nil {
+		return
+	}
+	isDenied := func(name process.Namespec) bool { return !by.MayAccess(name.String()) }
+	s.deps.Remote.Stopping(cmd, slices.DeleteFunc(namespecsOf(list), isDenied))
+}
+
+// AnnounceSpreadStop notifies the cluster that a client is about to stop a whole group, wherever its members run.
+func (s *Supervisor) AnnounceSpreadStop(group string) {
+	if s.deps.Remote != nil {
+		s.deps.Remote.StoppingSpreadGroup(group)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/intent"
 )
 
 // TestStopDuringUpdate checks that the latest request decides whether an updated process runs.
@@ -15,11 +17,11 @@ func TestStopDuringUpdate(t *testing.T) {
 		return err
 	}
 	// The results of these requests are ignored, because a process that is already stopping is "not running".
-	stopAll := func(ctx context.Context, w *world) { _, _ = w.StopAll(ctx, false) }
-	stopA := func(ctx context.Context, w *world) { _ = w.StopProcess(ctx, ns("g:a"), false) }
+	stopAll := func(ctx context.Context, w *world) { _, _ = w.StopAll(ctx, byName, false) }
+	stopA := func(ctx context.Context, w *world) { _ = w.StopProcess(ctx, byName, ns("g:a"), false) }
 	stopAndStartA := func(ctx context.Context, w *world) {
 		stopA(ctx, w)
-		_ = w.StartProcess(ctx, ns("g:a"), false)
+		_ = w.StartProcess(ctx, byName, ns("g:a"), false)
 	}
 	one, both := grouped("a run", "b linger 3"), grouped("a run", "b run")
 	for _, c := range []struct {
@@ -66,13 +68,13 @@ func TestStopDuringUpdate(t *testing.T) {
 
 // TestStopDuringRestart checks that a stop cancels the start of a restart, for that process only.
 func TestStopDuringRestart(t *testing.T) {
-	for name, restart := range map[string]func(context.Context, *world) error{
-		"list": func(ctx context.Context, w *world) error {
-			return errors.Join(w.StopList(ctx, w.Processes()), w.StartList(ctx, w.Processes()))
+	for name, restart := range map[string]func(context.Context, intent.Command, *world) error{
+		"list": func(ctx context.Context, cmd intent.Command, w *world) error {
+			return errors.Join(w.StopList(ctx, cmd, w.Processes()), w.StartList(ctx, cmd, w.Processes()))
 		},
-		"all": func(ctx context.Context, w *world) error {
-			_, stopErr := w.StopAll(ctx, true)
-			results, startErr := w.StartAll(ctx, true)
+		"all": func(ctx context.Context, cmd intent.Command, w *world) error {
+			_, stopErr := w.StopAll(ctx, cmd, true)
+			results, startErr := w.StartAll(ctx, cmd, true)
 			return errors.Join(stopErr, startErr, results[0].Err)
 		},
 	} {
@@ -81,14 +83,14 @@ func TestStopDuringRestart(t *testing.T) {
 			inWorldOfFile(t, programs, func(t *testing.T, w *world, _ func(string)) {
 				w.desired = loadDesired(&keeper{})
 				w.Start()
-				err := w.StopProcess(t.Context(), ns("g:c"), true) // The restart overrides this earlier stop.
+				err := w.StopProcess(t.Context(), byName, ns("g:c"), true) // The restart overrides this earlier stop.
 				if err != nil {
 					t.Error(err)
 				}
-				time.AfterFunc(time.Second, func() { _ = w.StopProcess(t.Context(), ns("g:a"), false) })
-				ctx, done := ForRestart(t.Context())
+				time.AfterFunc(time.Second, func() { _ = w.StopProcess(t.Context(), byName, ns("g:a"), false) })
+				cmd, done := ForRestart(t.Context(), byGroup)
 				defer done()
-				err = restart(ctx, w)
+				err = restart(t.Context(), cmd, w)
 				if !errors.Is(err, ErrAbnormalTermination) {
 					t.Errorf("the restart returned %v, want %v", err, ErrAbnormalTermination)
 				}

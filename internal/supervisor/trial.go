@@ -5,9 +5,11 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 )
 
 // TrialConfig configures a Trial. A nil function is treated as a function that returns false or does nothing.
@@ -27,9 +29,9 @@ type TrialConfig struct {
 	Sequenced func(process.Namespec) bool
 	// OneShot reports whether a process is meant to exit (the rule wait_exit).
 	OneShot func(process.Namespec) bool
-	// Drained is true if this node is drained, and so should not take on new work. The [Trial] then does not
-	// start a process that is down, unless the process is listed in Ran.
-	Drained bool
+	// Drained reports whether this node is drained, and so should not take on new work. The [Trial] then does not
+	// start a process that is down, unless the process is listed in Ran. See [Supervisor.StartWithheld].
+	Drained func() bool
 	// WaitUnlocked blocks until the processes of a group may be stopped.
 	WaitUnlocked func(ctx context.Context, group string)
 	// DaemonCtx ends when the daemon does, and carries the caller that is recorded in the history. Only the end
@@ -50,10 +52,15 @@ type Trial struct {
 	failed     chan struct{}
 	goroutines sync.WaitGroup
 	needsSoak  bool // needsSoak is true if a process was added after the last complete Soak.
+	hasServed  atomic.Bool
 	// endsRuns is true if EndRuns was called.
 	endsRuns bool
+	// stopsWith is the argument of StopWith.
+	stopsWith []dependency.Run
 	// isSurplus is nil unless SkipSurplus was called.
 	isSurplus func(*process.Spec) bool
+	// carriesStop is nil unless CarryStops was called.
+	carriesStop func(*process.Spec) bool
 	// onSoak is nil unless OnSoak was called.
 	onSoak func()
 	// beforeUpdate is nil unless BeforeUpdate was called.
@@ -85,6 +92,9 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 	}
 	if cfg.OneShot == nil {
 		cfg.OneShot = never
+	}
+	if cfg.Drained == nil {
+		cfg.Drained = func() bool { return false }
 	}
 	if cfg.WaitUnlocked == nil {
 		cfg.WaitUnlocked = func(context.Context, string) {}
@@ -162,6 +172,9 @@ func (t *Trial) Err() error {
 	defer t.mu.Unlock()
 	return t.err
 }
+
+// HasServed reports whether any watched process has been RUNNING without being withheld from visitors.
+func (t *Trial) HasServed() bool { return t.hasServed.Load() }
 
 // Close stops watching the processes. Err and Result keep their values. Close may be called more than once.
 func (t *Trial) Close() {

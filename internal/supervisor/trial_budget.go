@@ -120,7 +120,8 @@ func (t *Trial) claimStops(replicas []*proc) (granted []process.Namespec, releas
 		t.s.deps.Log.Info("the roll-out waits before it stops a replica", "replica", name.String(), "reason", reason)
 		replicas[slices.Index(names, name)].budgetWait.Store(&reason)
 	}
-	return t.s.deps.Replicas.ClaimStops(t.ctx, names, t.hasFailedReplicaOf(replicas[0].programName()), onWait)
+	terms := process.BatchTerms{IsAfterFailure: t.hasFailedReplicaOf(replicas[0].programName())}
+	return t.s.deps.Replicas.ClaimStops(t.ctx, names, terms, onWait)
 }
 
 // hasFailedReplicaOf reports whether a replica of a program has failed the trial.

@@ -24,18 +24,19 @@ func (t *Trial) WhileStopped(wanted func(*process.Spec) bool, change func() erro
 	if err := cmp.Or(err, t.ctx.Err()); err != nil {
 		return func() {}, err
 	}
-	ctx, done := forReplacement(t.cfg.DaemonCtx)
+	ctx := t.cfg.DaemonCtx
+	cmd, done := forReplacement(ctx)
 	r := &replacement{Trial: t, suspended: map[*proc]processState{}}
 	resume = func() {
 		r.resumeSuspended()
 		done()
 	}
-	t.s.reserve(&pendingRestart(ctx).reserved, list...)
+	t.s.reserve(&pendingRestart(cmd).reserved, list...)
 	for _, m := range list {
 		r.suspend(m, true)
 	}
 	t.s.releaseLeftovers(ctx, list)
-	if err := (&update{Supervisor: t.s}).stopOld(ctx, list); err != nil {
+	if err := (&update{Supervisor: t.s}).stopOld(ctx, cmd, list); err != nil {
 		return resume, err
 	}
 	for _, orphan := range t.s.orphans {

@@ -61,8 +61,8 @@ func (s *Supervisor) isStoppedOnRequest(m *proc, info *process.Info) bool {
 		isRecorded && !desired.Run && !info.Again {
 		return true
 	}
-	// Older releases did not record stop requests. After an in-place upgrade from such a release, the request
-	// has to be inferred from the process state.
+	// The process may have stayed stopped through every upgrade in place since a release that did not record stop
+	// requests. The request then has to be inferred from the process state.
 	return info.State == process.Stopped && !info.Again && !info.Start.IsZero() && m.pendingStart.Load() == nil &&
 		info.Cause.Kind != caller.ReasonNotAlive && info.Cause.By.Rollout == ""
 }
@@ -87,13 +87,13 @@ func isJob(spec *process.Spec) bool { return spec.Schedule != "" }
 func isJobOrTask(spec *process.Spec) bool { return isJob(spec) || spec.IsTask }
 
 // shouldRun reports whether the configuration wants a process to run without a request.
-func shouldRun(spec *process.Spec) bool {
-	return spec.Autostart || isReplica(spec) && !spec.IsTask || spec.Autorestart == process.RestartAlways
+func (t *Trial) shouldRun(spec *process.Spec) bool {
+	return t.s.Autostarts(spec) || isReplica(spec) && !spec.IsTask || spec.Autorestart == process.RestartAlways
 }
 
 // isManualTask reports whether a process runs only when a user starts it.
 func (t *Trial) isManualTask(spec *process.Spec) bool {
-	return !shouldRun(spec) && !isJob(spec) && !t.cfg.Sequenced(spec.Namespec())
+	return !t.shouldRun(spec) && !isJob(spec) && !t.cfg.Sequenced(spec.Namespec())
 }
 
 // runsOnce reports whether a process is a manual task that must not be repeated even if it is interrupted.
@@ -156,9 +156,9 @@ func (t *Trial) startsWhenDown(m *proc, before, now processState, configured boo
 	name, spec := m.namespec(), m.spec
 	finished := now.info.State == process.Exited && now.info.Expected && t.isOneShot(m)
 	ran := !finished && !t.runsOnce(spec) && (t.cfg.Ran[name] || before.isWorking() && !t.isManualTask(spec))
-	wanted := ran && !isJob(spec) || configured || now.failed && shouldRun(spec) && !isJob(spec)
+	wanted := ran && !isJob(spec) || configured || now.failed && t.shouldRun(spec) && !isJob(spec)
 	switch {
-	case now.stopped && (before.isUp() || !t.cfg.Managed(name) && (wanted || shouldRun(spec))):
+	case now.stopped && (before.isUp() || !t.cfg.Managed(name) && (wanted || t.shouldRun(spec))):
 		return false, LeftStopped
 	case now.stopped, t.cfg.Managed(name), m.Info().Disabled:
 		return false, ""
@@ -166,7 +166,7 @@ func (t *Trial) startsWhenDown(m *proc, before, now processState, configured boo
 		return false, LeftEndedTask
 	case !wanted:
 		return false, ""
-	case t.cfg.Drained && !ran:
+	case t.cfg.Drained() && !ran:
 		return false, LeftDrained
 	case t.stoppedDependency(m) != nil:
 		return false, LeftNeedsStopped
@@ -190,14 +190,20 @@ func startsReplica(m *proc) (bool, LeftReason) {
 // stoppedDependency returns a dependency that starting m would also start although it must stay down. It
 // returns nil if there is none.
 func (t *Trial) stoppedDependency(m *proc) *proc {
-	p, i, active := t.s.findInGraph(m)
+	return t.s.findDependency(m, func(dependency *proc) bool {
+		return t.s.readState(dependency).stopped || t.cfg.Drained() && !t.cfg.Ran[dependency.namespec()]
+	})
+}
+
+// findDependency returns a matching dependency that starting m would also start, or nil.
+func (s *Supervisor) findDependency(m *proc, matches func(*proc) bool) *proc {
+	p, i, active := s.findInGraph(m)
 	if !active {
 		return nil
 	}
-	for _, needed := range p.ToStart(i, t.s.statuses(p)) {
-		dependency := p.procs[needed]
-		if t.s.readState(dependency).stopped || t.cfg.Drained && !t.cfg.Ran[dependency.namespec()] {
-			return dependency
+	for _, needed := range p.ToStart(i, s.statuses(p)) {
+		if matches(p.procs[needed]) {
+			return p.procs[needed]
 		}
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 )
 
 // Readers lets a Trial carry out restart_on_change for the files that a roll-out writes. A reader is a process
-// that watches such a file. Without this type, all readers would restart together one second later, with no
-// health check.
+// that watches such a file. Without this type, the readers would restart a second later, and the roll-out would not
+// check their health.
 //
 // The caller gets Readers from PauseReaders, writes the files, calls Update or Discard, and ends with Resume.
 type Readers struct {
@@ -124,7 +124,7 @@ func (r *Readers) reload(changed map[*proc]string, isDue func(*proc) bool) {
 		r.takeOver(m)
 		t.watchReader(m, state.isWorking() || t.cfg.Ran[m.namespec()])
 		t.needsSoak = true
-		m.handleFileChange(changed[m])
+		t.s.handleFileChange(m, changed[m])
 	}
 	t.restartInOrder(func(spec *process.Spec) bool { return restarts[spec] }, func(m *proc, before processState) bool {
 		if r.paused[m] != nil {

@@ -14,15 +14,16 @@ func (t *Trial) SkipSurplus(isSurplus func(*process.Spec) bool) { t.isSurplus = 
 // withoutSurplus returns the processes of a batch that the trial replaces or removes now. It returns false if the
 // whole group must stay for now. A lenient trial marks the surplus replicas as spared, because they keep running if the
 // other replicas fail, and scaling up can then turn them into regular replicas.
-func (t *Trial) withoutSurplus(u *update, names []string) ([]string, bool) {
-	if t.isSurplus == nil || !u.hasReplicas {
+func (r *replacement) withoutSurplus(u *update, names []string) ([]string, bool) {
+	if r.isSurplus == nil || !u.hasReplicas {
 		return names, true
 	}
 	due := slices.Clone(names)
 	for _, m := range u.active(names) {
-		if m.isReplica() && !m.spec.IsTask && t.isSurplus(m.spec) && !u.convertsInPlace(m) {
+		isSurplus := m.isReplica() && !m.spec.IsTask && r.isSurplus(m.spec)
+		if isSurplus && !u.convertsInPlace(m) && !slices.Contains(r.earlyReplicas, m) {
 			due = slices.DeleteFunc(due, func(name string) bool { return name == m.spec.Name })
-			if t.cfg.Lenient && m.hasBudget() && !u.recreate && u.spec(m.spec.Name) != nil {
+			if r.cfg.Lenient && m.hasBudget() && !u.recreate && u.spec(m.spec.Name) != nil {
 				u.spareReplacement(m)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 // processes with autostart must then become healthy even if they were not before. Replicas always must.
 func (t *Trial) Restart(wanted func(*process.Spec) bool, first bool) {
 	t.restartInOrder(wanted, func(m *proc, before processState) bool {
-		return t.restartProcess(m, before, first && m.spec.Autostart || m.isReplica())
+		return t.restartProcess(m, before, first && t.s.Autostarts(m.spec) || m.isReplica())
 	})
 }
 

@@ -33,6 +33,8 @@ type UnhealthyError struct {
 	Reason string
 	// IsBadPage is true if a deploy has rejected the page of a replica. Reason then holds the verdict.
 	IsBadPage bool
+	// HasUnknownDependency is true if the process waits for a dependency that matches no process.
+	HasUnknownDependency bool
 }
 
 // Error implements error.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -48,9 +49,9 @@ func (w *world) spawned() string {
 func (w *world) request(requests ...string) {
 	for _, request := range requests {
 		verb, name, _ := strings.Cut(request, " ")
-		do := map[string]func(context.Context, process.Namespec, bool) error{"start": w.StartProcess,
-			"stop": w.StopProcess}
-		_ = do[verb](w.t.Context(), ns("g:"+name), false) // The tests look at the states.
+		do := map[string]func(context.Context, intent.Command, process.Namespec, bool) error{
+			"start": w.StartProcess, "stop": w.StopProcess}
+		_ = do[verb](w.t.Context(), byName, ns("g:"+name), false) // The tests look at the states.
 		time.Sleep(2 * time.Second)
 	}
 }
@@ -79,7 +80,7 @@ func TestTrialChoosesProcesses(t *testing.T) {
 			before: grouped("a" + fails), requests: []string{"stop a"}, result: "left[a:stopped]",
 		},
 		"release: a FATAL process on a drained node": {
-			before: grouped("a" + fails), cfg: TrialConfig{Drained: true}, result: "left[a:drained]",
+			before: grouped("a" + fails), cfg: TrialConfig{Drained: isDrained}, result: "left[a:drained]",
 		},
 		"release: a managed process only where it is up": {
 			before: grouped("moved1"+fails, "moved2 run"), cfg: TrialConfig{Ran: ran("g:moved1")},
@@ -148,7 +149,7 @@ func TestTrialChoosesProcesses(t *testing.T) {
 			spawned: "moved2", result: "restarted[moved2] judged[moved2] added[moved3] removed[moved1]",
 		},
 		"set: a new process on a drained node": {
-			after: grouped("a run"), cfg: TrialConfig{Drained: true}, result: "left[a:drained]",
+			after: grouped("a run"), cfg: TrialConfig{Drained: isDrained}, result: "left[a:drained]",
 		},
 		"set: a new one-shot program may exit": {
 			after: grouped("a exit 0 2" + once), spawned: "a", result: "started[a] judged[a]",
@@ -174,6 +175,8 @@ func TestTrialChoosesProcesses(t *testing.T) {
 		})
 	}
 }
+
+func isDrained() bool { return true }
 
 func errorText(err error) string {
 	if err == nil {

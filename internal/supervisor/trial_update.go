@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/intent"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -24,12 +26,14 @@ func (t *Trial) updateTo(cfg *loadedConfig, wanted func(group string) bool) {
 		before:    t.s.readStates(),
 		stale:     map[process.Namespec]bool{},
 		suspended: map[*proc]processState{},
+		removals:  t.s.findRemovals(cfg, groups),
 	}
+	r.earlyReplicas = r.findEarlyReplicas()
 	for _, name := range t.s.staleIn(wanted) {
 		r.stale[name] = slices.Contains(groups, name.Group)
 	}
 	defer r.resumeSuspended()
-	for _, name := range sortNamesByDependency(groups, specs) {
+	for _, name := range sortNamesByDependency(r.sortForRemovals(groups), specs) {
 		u, err := t.s.newUpdate(cfg, name)
 		if err == nil {
 			err = r.updateGroup(u, slices.Contains(changes.Added, name))
@@ -48,6 +52,9 @@ type replacement struct {
 	stale  map[process.Namespec]bool         // stale marks the processes that are still to be replaced or removed.
 	// suspended has the old processes that the trial has stopped, with their states before that stop.
 	suspended map[*proc]processState
+	// removals and earlyReplicas are the results of findRemovals and findEarlyReplicas.
+	removals      map[*proc]bool
+	earlyReplicas []*proc
 }
 
 func (r *replacement) updateGroup(u *update, isNew bool) error {
@@ -141,7 +148,7 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 		defer r.s.predecessors.Delete(m.namespec())
 	}
 	users := r.suspendStaleDependents(old)
-	fresh, err := u.replace(r.cfg.DaemonCtx, names)
+	fresh, err := u.replace(carrier.WithStopping(r.cfg.DaemonCtx, r.stopsWith), names)
 	if err != nil {
 		return err
 	}
@@ -204,9 +211,9 @@ func (r *replacement) suspendStaleDependents(old []*proc) (others []*proc) {
 		}
 	}
 	// The start stays pending until the successor starts, so that an in-place upgrade does not lose it.
-	ctx, _ := ForRestart(r.cfg.DaemonCtx)
+	cmd, _ := withPendingRestart(r.cfg.DaemonCtx, intent.Command{}, newPendingStart(r.cfg.DaemonCtx))
 	// Any error occurs again, and is reported, when the update reaches the process.
-	_ = (&update{Supervisor: r.s}).stopOld(ctx, stale)
+	_ = (&update{Supervisor: r.s}).stopOld(r.cfg.DaemonCtx, cmd, stale)
 	return others
 }
 
@@ -250,12 +257,17 @@ func (r *replacement) inheritStop(m *proc, states map[string]processState, stops
 	case r.wasProgramStopped(m.spec):
 		stop = inheritedStop{stopped: true, byUser: true}
 	}
-	if stop.stopped {
+	switch {
+	case r.carriesStop != nil && r.carriesStop(m.spec):
+		r.carryStop(m)
+	case stop.stopped:
 		r.s.keepStopped(r.cfg.DaemonCtx, m, stop)
-		state := states[name]
-		state.stopped = true
-		states[name] = state
+	default:
+		return
 	}
+	state := states[name]
+	state.stopped = true
+	states[name] = state
 }
 
 // wasProgramStopped reports whether the program of a process had processes in its group, all stopped on request.
@@ -320,7 +332,7 @@ func (r *replacement) startsSuccessor(m *proc, predecessor processState) bool {
 		r.recordSkipped(m.namespec(), LeftEndedTask)
 		return false
 	}
-	starts, reason := r.startsWhenDown(m, r.before[m.namespec()], predecessor, m.spec.Autostart)
+	starts, reason := r.startsWhenDown(m, r.before[m.namespec()], predecessor, r.Trial.s.Autostarts(m.spec))
 	r.recordSkipped(m.namespec(), reason)
 	return starts
 }

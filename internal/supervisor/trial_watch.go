@@ -161,6 +161,9 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	before := w.last
 	info := now.info
 	spec := now.process.spec
+	if info.State == process.Running && !info.Gate.IsWithheld {
+		w.trial.hasServed.Store(true)
+	}
 	same := before.process == now.process
 	changed := !same || before.info.State != info.State || isIdle(before.info) != isIdle(info) || info.IsExiting
 	// A process that failed its ready_check before the watch began still gets time to pass the check, because the
@@ -320,6 +323,9 @@ func (w *watcher) enter(next phase) {
 func (w *watcher) fail(info process.Info, reason string) (over bool) {
 	t := w.trial
 	failure := &UnhealthyError{Info: info, Reason: reason}
+	if info.WaitKind == process.WaitForDependencies {
+		failure.HasUnknownDependency = t.s.missingDependencies(w.last.process, false).HasUnknown
+	}
 	if info.SpawnErrKind == process.SpawnErrBadPage {
 		failure.Reason, failure.IsBadPage = info.SpawnErr, true
 	}

@@ -71,11 +71,11 @@ func TestChangesBesideAHungProcess(t *testing.T) {
 		}
 	}, func(t *testing.T, w *world) {
 		w.Start()
-		if err := w.StopProcess(t.Context(), ns("stuck"), true); err != nil {
+		if err := w.StopProcess(t.Context(), byName, ns("stuck"), true); err != nil {
 			t.Fatal(err)
 		}
 		frozen = true
-		go w.StartProcess(t.Context(), ns("stuck"), false)
+		go w.StartProcess(t.Context(), byName, ns("stuck"), false)
 		synctest.Wait()
 		for name, change := range map[string]func() error{
 			"remove":  func() error { return w.RemoveGroup(t.Context(), "stuck") },
@@ -126,10 +126,10 @@ func TestRequestsBesideAHungProcess(t *testing.T) {
 				name string
 				do   func() error
 			}{
-				{"stop all", func() error { return all(w.StopAll(t.Context(), false)) }},
+				{"stop all", func() error { return all(w.StopAll(t.Context(), byName, false)) }},
 				{"signal all", func() error { return all(w.SignalAll(t.Context(), syscall.SIGUSR1)) }},
-				{"stop", func() error { return w.StopProcess(t.Context(), ns("stuck"), true) }},
-				{"start", func() error { return w.StartProcess(t.Context(), ns("stuck"), true) }},
+				{"stop", func() error { return w.StopProcess(t.Context(), byName, ns("stuck"), true) }},
+				{"start", func() error { return w.StartProcess(t.Context(), byName, ns("stuck"), true) }},
 				{"clear", func() error { return w.ClearLogs(t.Context(), ns("stuck")) }},
 				{"update", func() error { return w.UpdateGroup(t.Context(), "stuck", func() {}) }},
 			} {
@@ -163,10 +163,10 @@ func TestStartsBesideAHungProcess(t *testing.T) {
 		want      string
 	}{
 		{"db", "STOPPED", func(ctx context.Context, w *world) error {
-			return w.StartProcess(ctx, ns("web"), false)
+			return w.StartProcess(ctx, byName, ns("web"), false)
 		}, "db RUNNING, job STOPPED, web RUNNING"},
 		{"job", "EXITED", func(ctx context.Context, w *world) error {
-			_, err := w.StartAll(ctx, false)
+			_, err := w.StartAll(ctx, byName, false)
 			return err
 		}, "db RUNNING, job RUNNING, web RUNNING"},
 	} {
@@ -184,10 +184,10 @@ func TestStartsBesideAHungProcess(t *testing.T) {
 		}, func(t *testing.T, w *world) {
 			w.Start()
 			m, _ := w.current.Load().find(ns(c.hangs))
-			_ = w.StopProcess(t.Context(), ns("job"), true) // From here on, the job has no schedule.
+			_ = w.StopProcess(t.Context(), byName, ns("job"), true) // From here on, the job has no schedule.
 			go func() {
 				if err := m.StartAsDependency(t.Context()); err == nil && c.at == "STOPPED" {
-					_ = m.Stop(t.Context(), false)
+					_ = m.Stop(t.Context(), byName, false)
 				}
 			}()
 			time.Sleep(3 * time.Second)

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -182,17 +183,17 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, er
 			u.ran[m.spec.Name] = info.ExtraArgs
 		}
 	}
-	ctx, done := forReplacement(ctx)
+	cmd, done := forReplacement(ctx)
 	defer done()
 	// The replacement is retried, because another caller may start a process again before it is replaced.
 	for range 3 {
-		fresh, err = u.stopAndReplace(ctx, names)
+		fresh, err = u.stopAndReplace(ctx, cmd, names)
 		if !errors.Is(err, ErrStillRunning) {
 			break
 		}
 	}
 	if err != nil {
-		u.resumeStopped(ctx, names)
+		u.resumeStopped(ctx, cmd, names)
 	}
 	ctx = context.WithoutCancel(ctx)
 	for _, m := range fresh {
@@ -219,7 +220,7 @@ func (u *update) active(names []string) []*proc {
 
 // stopAndReplace makes one attempt of replace. It returns ErrStillRunning if another caller has started a
 // process again.
-func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*proc, err error) {
+func (u *update) stopAndReplace(ctx context.Context, cmd intent.Command, names []string) (fresh []*proc, err error) {
 	old := u.active(names)
 	u.reserve(&u.reserved, old...)
 	for _, m := range old {
@@ -228,7 +229,7 @@ func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*p
 	}
 	u.releaseLeftovers(ctx, old)
 	if err = checkResponsive(ctx, old); err == nil {
-		err = u.stopOld(ctx, old)
+		err = u.stopOld(ctx, cmd, old)
 	}
 	// An orphan from a killed daemon may have the name of a new process, so the orphans must stop first.
 	if err == nil {
@@ -249,9 +250,9 @@ func (u *update) stopAndReplace(ctx context.Context, names []string) (fresh []*p
 
 // stopOld stops the processes that are to be replaced, and waits until each has stopped or has been started
 // again.
-func (u *update) stopOld(ctx context.Context, old []*proc) error {
-	results, err := applyToMany(caller.WithUpdateReason(ctx), u.dependentsFirst(old), canStop, u.Supervisor.stop, false,
-		nil)
+func (u *update) stopOld(ctx context.Context, cmd intent.Command, old []*proc) error {
+	stop := forCommand(cmd, u.Supervisor.stop)
+	results, err := applyToMany(caller.WithUpdateReason(ctx), u.dependentsFirst(old), canStop, stop, false, nil)
 	for _, result := range results {
 		_, isDenied := errors.AsType[*child.SignalError](result.Err)
 		// Any other error means that the process has already stopped.
@@ -275,7 +276,7 @@ func (u *update) stopOld(ctx context.Context, old []*proc) error {
 // shouldStart reports whether the update starts the new process m.
 func (u *update) shouldStart(m *proc) bool {
 	_, ran := u.ran[m.spec.Name]
-	return (ran || m.spec.Autostart || m.isReplica()) && !m.stopRequested.Load()
+	return (ran || u.Autostarts(m.spec) || m.isReplica()) && !m.stopRequested.Load()
 }
 
 // sequence returns the position of m in its application's start sequence. A process without a position sorts
@@ -287,8 +288,9 @@ func (u *update) sequence(m *proc) int {
 // recreateGroup removes the active group, if any, and adds the configured group, if any.
 func (u *update) recreateGroup(ctx context.Context) ([]*proc, error) {
 	if u.current.Load().named(u.name) != nil {
-		// The group may have been removed with its last obsolete process.
-		if err := u.RemoveGroup(ctx, u.name); err != nil && !errors.Is(err, ErrBadName) {
+		// The group may have been removed with its last obsolete process. An update pauses no job on the other nodes, so
+		// unlike RemoveGroup it has no pause to withdraw.
+		if err := u.removeGroup(ctx, u.name, func([]*proc) {}); err != nil && !errors.Is(err, ErrBadName) {
 			return nil, err
 		}
 	}

@@ -3,14 +3,15 @@ package supervisor
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// resumeStopped restarts the named processes after a failed replacement has stopped them. ctx is the context of that
+// resumeStopped restarts the named processes after a failed replacement has stopped them. cmd is the command of that
 // replacement. A later stop or update cancels these starts. Replicas are left to their scheduler.
-func (u *update) resumeStopped(ctx context.Context, names []string) {
-	replacement := pendingRestart(ctx)
+func (u *update) resumeStopped(ctx context.Context, cmd intent.Command, names []string) {
+	replacement := pendingRestart(cmd)
 	ctx = caller.WithUpdateReason(caller.With(u.work, caller.From(ctx)))
 	start := newPendingStart(ctx)
 	for _, m := range u.active(names) {

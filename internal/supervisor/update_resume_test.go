@@ -22,7 +22,7 @@ func TestFailedUpdateRestartsOldProcesses(t *testing.T) {
 		if err := w.UpdateGroup(ctx, "g", func() {}); err == nil {
 			t.Fatal("the update has succeeded before the old processes have stopped")
 		}
-		_ = w.StopProcess(t.Context(), ns("g:b"), false) // A process that is already stopping is "not running".
+		_ = w.StopProcess(t.Context(), byName, ns("g:b"), false) // A process that is already stopping is "not running".
 		time.Sleep(10 * time.Second)
 		want := map[string]process.State{"a": process.Running, "b": process.Stopped, "c": process.Running}
 		for _, p := range w.Processes() {

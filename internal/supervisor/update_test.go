@@ -160,7 +160,7 @@ func TestUpdateBesideSlowStart(t *testing.T) {
 			}
 		})
 		time.Sleep(time.Second / 2)
-		_ = w.StartProcess(t.Context(), ns("g:b"), false) // The start may be rejected.
+		_ = w.StartProcess(t.Context(), byName, ns("g:b"), false) // The start may be rejected.
 		updating.Wait()
 		expect(t, "children", w.spawner.take(), []string{"3.1 end b", "3.1 spawn b"})
 	})
@@ -233,8 +233,8 @@ func TestUpdateBesideObsoleteProcesses(t *testing.T) {
 	inWorldOfFile(t, several(4), func(t *testing.T, w *world, configure func(string)) {
 		w.Start()
 		_, _, err := w.SetNumprocs(t.Context(), "p", 1)
-		if err = errors.Join(err, w.StopProcess(t.Context(), ns("p:p_1"), false),
-			w.StopProcess(t.Context(), ns("p:p_2"), false)); err != nil {
+		if err = errors.Join(err, w.StopProcess(t.Context(), byName, ns("p:p_1"), false),
+			w.StopProcess(t.Context(), byName, ns("p:p_2"), false)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -374,7 +374,7 @@ func TestUpdateAmidStart(t *testing.T) {
 			w.Start()
 			time.Sleep(2 * time.Second)
 			w.loaded.Store(newLoadedConfig(&config.Config{Groups: []config.Group{program("a", "run 2")}}))
-			time.AfterFunc(time.Second, func() { _ = w.StartProcess(t.Context(), ns("a"), false) })
+			time.AfterFunc(time.Second, func() { _ = w.StartProcess(t.Context(), byName, ns("a"), false) })
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			if err := w.UpdateGroup(ctx, "a", func() {}); err != nil {

@@ -59,7 +59,7 @@ func describeWait(spec *process.Spec, info process.Info, failure error) Wait {
 		return Wait{Phrase: "to start"}
 	case spec.HasDomain() && info.Waiting == spec.MainEntry().URL():
 		return Wait{Phrase: "to serve " + info.Waiting + " without an error"}
-	case spec.Ready.Kind == process.NoCheck:
+	case spec.Ready.Kind == process.NoCheck, spec.ReadyDelay() > 0 && failure == nil:
 		return Wait{Phrase: fmt.Sprintf("to stay up for %d s (startsecs)", spec.StartSecs)}
 	}
 	return Wait{Phrase: "to pass its ready_check " + info.Waiting + answer, HasFailedCheck: failure != nil}

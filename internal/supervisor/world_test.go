@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -42,6 +43,13 @@ func (b *syncBuffer) take(text string) []string {
 	b.buf.Reset()
 	return lines
 }
+
+// These are the usual commands of the tests.
+var (
+	byName      = intent.Command{}
+	byGroup     = intent.Command{Via: intent.ByGroup}
+	fromCluster = intent.Command{IsFromCluster: true}
+)
 
 // world is a Supervisor with fake children in a synctest bubble.
 type world struct {

@@ -55,7 +55,7 @@ func (m *Mappings) UnmarshalJSON(data []byte) error {
 	var object map[string]any
 	err := d.Decode(&object)
 	*m = object
-	return err
+	return inField("mappings", err)
 }
 
 // ArchitectureAttribute returns the built-in attribute that reports a node's CPU architecture. The arch

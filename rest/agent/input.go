@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -41,11 +42,9 @@ func (c *call) decode(objectName string, into any) error {
 	}
 	firstByte := byte('{')
 	form := "object"
-	object := reflect.TypeOf(into).Elem()
-	if object.Kind() == reflect.Slice {
+	if reflect.TypeOf(into).Elem().Kind() == reflect.Slice {
 		firstByte = '['
 		form = "list"
-		object = object.Elem()
 	}
 	data = bytes.TrimSpace(data)
 	if len(data) == 0 || data[0] != firstByte {
@@ -54,13 +53,10 @@ func (c *call) decode(objectName string, into any) error {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
 	err = d.Decode(into)
-	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field != "" {
-		field := e.Field
-		// Remove the Go name of an embedded struct from the field path, because clients do not know it.
-		if outer, inner, _ := strings.Cut(field, "."); embeds(object, outer) {
-			field = inner
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		if field := withoutIndexes(e.Field); field != "" {
+			return &BadInput{Input: prefix + field, Text: field + " must be " + describeType(e.Type)}
 		}
-		return &BadInput{Input: prefix + field, Text: field + " must be " + describeType(e.Type)}
 	}
 	if err != nil {
 		return &BadInput{Input: objectName, Text: "the body is not JSON: " + err.Error()}
@@ -71,10 +67,19 @@ func (c *call) decode(objectName string, into any) error {
 	return nil
 }
 
-// embeds reports whether struct type t has an embedded field with the given name.
-func embeds(t reflect.Type, name string) bool {
-	f, ok := t.FieldByName(name)
-	return ok && f.Anonymous
+// inField prefixes the field path of a type error with name. Package json adds no path to the errors of UnmarshalJSON
+// methods.
+func inField(name string, err error) error {
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		e.Field = strings.TrimSuffix(name+"."+e.Field, ".")
+	}
+	return err
+}
+
+// withoutIndexes removes the array indexes from a field path, so that "inputs.0.name" becomes "inputs.name".
+func withoutIndexes(path string) string {
+	isIndex := func(element string) bool { return strings.Trim(element, "0123456789") == "" }
+	return strings.Join(slices.DeleteFunc(strings.Split(path, "."), isIndex), ".")
 }
 
 // describeType describes the JSON value that a field of type t accepts, for an error message.

@@ -29,7 +29,7 @@ func (i *Input) UnmarshalJSON(data []byte) error {
 	type plain Input
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
-	return d.Decode((*plain)(i))
+	return inField("inputs", d.Decode((*plain)(i)))
 }
 
 // toAttribute converts the input to the equivalent UserInput attribute.

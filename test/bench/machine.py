@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -25,6 +26,11 @@ def enter_namespaces(*commands: str) -> None:
 
 def mount_empty(folder: str) -> None:
     subprocess.run(["mount", "-t", "tmpfs", "none", folder], check=True)
+
+
+def cpu_seconds(pid: int) -> float:
+    """Returns the CPU time of a process without its children, from the clock that clock_getcpuclockid(3) names."""
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 def private_mib(pid: int) -> float:

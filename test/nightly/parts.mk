@@ -8,7 +8,7 @@ NODES ?= 5
 TIME ?= 1m
 MINUTES ?= 20
 APPS ?= django node ruby php go
-RELEASES ?= c0bfcd34 51f60cf3 bdf2ba0a 73eea01c f4466b3b 6b3611c5
+RELEASES ?= c6bc151f9 ac2bbf4d7 51f60cf3
 
 # RUN_SCRIPT runs a Python script that imports the harness of the black-box tests.
 HARNESS = test/blackbox/harness

@@ -31,9 +31,9 @@ scripts:
 	$(RUFF) check
 	$(RUFF) format --diff
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/blackbox/runner $(patsubst %,test/bench/bench_%.py,apps build data deploy nodes scale)
-	$(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/bench/bench_lines.py test/bench/bench_bursts.py
+	$(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls $(patsubst %,test/bench/bench_%.py,bursts lines width) test/bench/width
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS) $(TYPED_NIGHTLY)
-	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/links/run
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/links/run test/system/stored/write_fixture.py
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/stacks/run $(wildcard test/nightly/stacks/*.py)
 	MYPYPATH=test/blackbox/harness $(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/nightly/peer
 	@echo shellcheck; shellcheck $(SCRIPTS)

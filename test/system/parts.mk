@@ -1,16 +1,16 @@
 # The parts of make test-system. test/README.md describes them.
 include test/common.mk
 
-# Each release takes minutes to compile, so the starts from the older ones are left to make nightly.
-RELEASES ?= ac2bbf4d7
+# The previous release. Each release takes minutes to compile, so make nightly adds those that are too old.
+RELEASES ?= c6bc151f9
 
-.PHONY: all browser daemons upgrade skipped blackbox histories
+.PHONY: all browser daemons upgrade preinstall skipped blackbox
 
-# The browser mostly waits, so the other Go tests run beside it. The black-box suites and the histories run alone,
-# because they measure times.
+# The browser mostly waits, so the other Go tests run beside it. The black-box suites run alone, because they
+# measure times.
 all:
-	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons skipped upgrade; \
-		status=$$?; $(MAKE) -f test/system/parts.mk --keep-going blackbox histories && exit $$status
+	@$(MAKE) -f test/system/parts.mk --jobs=2 --output-sync browser daemons skipped upgrade preinstall; \
+		status=$$?; $(MAKE) -f test/system/parts.mk blackbox && exit $$status
 
 browser:
 	cd test/system/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
@@ -29,9 +29,9 @@ skipped: $(SKIPPED)
 $(SKIPPED): $(shell find . -name '*_test.go' -not -path './test/*')
 	$(MAKE) test
 
+# The other tests of the packages take long, and are left to make nightly.
+preinstall:
+	$(GO) -C tools test -count=1 -run '^TestPreinst' ./package
+
 blackbox:
 	$(BUILT) test/blackbox/run --retry
-
-# Together, these seeds have most kinds of events. Status 77 means that the histories need root.
-histories:
-	$(BUILT) test/nightly/nemesis/run histories 2 4 7 9 12 14 --shrink 0 || [ $$? = 77 ]

@@ -1,7 +1,7 @@
 // These linters have a module of their own, because actionlint and nfpm need incompatible versions of a YAML library.
 module github.com/supvisors/supvisors/tools/lint
 
-go 1.26.4
+go 1.27.0
 
 tool (
 	github.com/rhysd/actionlint/cmd/actionlint

@@ -56,19 +56,20 @@ type release struct {
 	time    time.Time // time is the time of the commit.
 }
 
-var versionPattern = regexp.MustCompile(`(?m)^const Version = "([^"]+)"`)
-
 // readVersion returns the version of the programs from their source. The daemon cannot be asked, because this tool
 // also runs on macOS.
-func readVersion(root string) (string, error) {
-	path := filepath.Join(root, "internal", "lib", "build", "build.go")
+func readVersion(root string) (string, error) { return readBuildConstant(root, "build.go", "Version") }
+
+// readBuildConstant returns the value of a string constant from a source file of the package build.
+func readBuildConstant(root, file, name string) (string, error) {
+	path := filepath.Join(root, "internal", "lib", "build", file)
 	source, err := os.ReadFile(path)
 	if err != nil {
 		return "", err
 	}
-	match := versionPattern.FindSubmatch(source)
+	match := regexp.MustCompile(`(?m)^const ` + name + ` = "([^"]+)"`).FindSubmatch(source)
 	if match == nil {
-		return "", fmt.Errorf("%s does not declare the constant Version", path)
+		return "", fmt.Errorf("%s does not declare the constant %s", path, name)
 	}
 	return string(match[1]), nil
 }

@@ -28,7 +28,7 @@ func TestInstall(t *testing.T) {
 		t.Skip("this is no Debian")
 	}
 	runInNamespaces(t, "TestInside", "OURS="+debianPackage(t), "DEBIANS="+findUpstreamPackage(t),
-		"PLAYER="+buildPlayer(t, t.TempDir()))
+		"PLAYER="+buildPlayer(t, t.TempDir()), "EARLIER="+findEarlierPackage(t, "*.deb"))
 }
 
 // runInNamespaces runs another test in new mount, PID and network namespaces, with env added to its environment.
@@ -92,6 +92,7 @@ func TestInside(t *testing.T) {
 	page := readPage(t)
 	enterCopy(t, os.Getenv("INSIDE"), map[string]string{
 		ours:    os.Getenv("OURS"),
+		earlier: os.Getenv("EARLIER"),
 		debians: os.Getenv("DEBIANS"),
 		"/tutorial/docs/programs/configuration.md": "../../docs/programs/configuration.md",
 		"/tutorial/player":                         os.Getenv("PLAYER"),
@@ -111,6 +112,23 @@ func TestInside(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) { checkReplaceAndRevert(t, page, c.change) })
 	}
 	t.Run("alone", func(t *testing.T) { checkFreshInstall(t, page) })
+	t.Run("over 0.5", checkEarlierPackage)
+}
+
+// checkEarlierPackage installs our package over one that is too old: beside its daemon, and after a stop.
+func checkEarlierPackage(t *testing.T) {
+	install(t, earlier)
+	addClock(t)
+	mustRun(t, "supervisorctl", "update")
+	wantRunning(t)
+	before := readConfigFiles(t)
+	wantRefusal(t, "dpkg --install "+ours, "dpkg-query --show --showformat '${Version} ${Status}' supvisors")
+	wantSame(t, "the package has refused", before)
+	wantService(t)
+
+	mustRun(t, "/etc/init.d/supervisor", "stop")
+	install(t, ours)
+	wantRunning(t)
 }
 
 // checkReplaceAndRevert replaces Debian's package with ours, and then reinstalls Debian's. The function change
@@ -237,6 +255,7 @@ func runSection(t *testing.T, page, title string) {
 // page.
 const (
 	ours    = "/supvisors_0_amd64.deb"
+	earlier = "/earlier.deb"
 	debians = "/debians.deb"
 )
 

@@ -71,6 +71,7 @@ overrides:
   deb:
     depends: [ca-certificates, passwd]
     scripts:
+      preinstall: ${STAGE}/package/scripts/preinst
       postinstall: ${STAGE}/package/scripts/postinst
       preremove: ${STAGE}/package/scripts/prerm
       postremove: ${STAGE}/package/scripts/postrm

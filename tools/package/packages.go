@@ -23,6 +23,9 @@ func preparePackages(root, stage, tree string) error {
 	if err := writeRPMUnit(filepath.Join(stage, "package")); err != nil {
 		return err
 	}
+	if err := writePreinstallScripts(root, filepath.Join(stage, "package", "scripts")); err != nil {
+		return err
+	}
 	pages, err := filepath.Glob(filepath.Join(tree, "man", "man1", "*"))
 	if err != nil {
 		return err
@@ -47,6 +50,32 @@ func writeRPMUnit(dir string) error {
 		"/etc/supervisor/supervisord.conf", "${SUPVISORS_CONFIG}",
 	)
 	return writeFile(filepath.Join(dir, "rpm", "supervisor.service"), []byte(replacer.Replace(string(unit))))
+}
+
+// writePreinstallScripts writes the scripts preinst and rpm-pre to dir, each with the text of scripts/check-release in
+// place of the line that reads that file.
+func writePreinstallScripts(root, dir string) error {
+	previous, err := readBuildConstant(root, "release.go", "Previous")
+	if err != nil {
+		return err
+	}
+	sources := filepath.Join(sourceDir(root), "scripts")
+	check, err := os.ReadFile(filepath.Join(sources, "check-release"))
+	if err != nil {
+		return err
+	}
+	check = bytes.ReplaceAll(check, []byte("@PREVIOUS@"), []byte(previous))
+	for _, name := range []string{"preinst", "rpm-pre"} {
+		script, err := os.ReadFile(filepath.Join(sources, name))
+		if err != nil {
+			return err
+		}
+		script = bytes.Replace(script, []byte(". ./check-release\n"), check, 1)
+		if err := writeFile(filepath.Join(dir, name), script); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // writePackages builds the .deb and the .rpm that nfpm.yaml describes from the files in tree.

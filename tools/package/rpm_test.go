@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 )
@@ -17,9 +16,6 @@ const (
 	earlierRPM    = "/earlier.rpm"
 	supervisorRPM = "/noarch/supervisor-4.2.5-1.noarch.rpm"
 )
-
-// earlierRelease is the commit of 0.5, the last release whose RPM had only Debian's paths.
-const earlierRelease = "c0bfcd34"
 
 // TestRPM installs the RPM with Debian's rpm in a disposable copy of this machine: alone, over a stand-in for
 // Supervisor's RPM, and over our earlier one.
@@ -32,8 +28,8 @@ func TestRPM(t *testing.T) {
 			t.Skipf("needs %s: sudo apt-get install rpm systemd cpio iproute2", program)
 		}
 	}
-	runInNamespaces(t, "TestRPMInside", "OURS="+findRPM(t, mustMake(t)[0]), "EARLIER="+buildEarlierRPM(t),
-		"DEBIANS="+findUpstreamPackage(t))
+	runInNamespaces(t, "TestRPMInside", "OURS="+findRPM(t, mustMake(t)[0]), "DEBIANS="+findUpstreamPackage(t),
+		"EARLIER="+findEarlierPackage(t, "*.rpm"))
 }
 
 func findRPM(t *testing.T, dir string) string {
@@ -43,19 +39,6 @@ func findRPM(t *testing.T, dir string) string {
 		t.Fatal(found, err)
 	}
 	return found[0]
-}
-
-// buildEarlierRPM builds the RPM of earlierRelease with that release's own tool, and returns its path.
-func buildEarlierRPM(t *testing.T) string {
-	t.Helper()
-	clone := t.TempDir()
-	mustRun(t, "git", "clone", "--quiet", "--no-checkout", "../..", clone)
-	mustRun(t, "git", "-C", clone, "checkout", "--quiet", earlierRelease)
-	_, err := goTool(filepath.Join(clone, "tools"), nil, "run", "./package", "-packages", "-arch", runtime.GOARCH)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return findRPM(t, filepath.Join(clone, "bin", "dist"))
 }
 
 func TestRPMInside(t *testing.T) {
@@ -146,7 +129,7 @@ func checkTakeover(t *testing.T, page, addition string) {
 	wantOutput(t, "cd /etc/systemd/system/multi-user.target.wants; ls supervisor*", "supervisor.service\n")
 	wantOutput(t, "rpm --query --all --queryformat '%{NAME} ' 'sup*'", "supvisors ")
 
-	wantUpgradeInPlace(t, "reinstall", "supervisorctl")
+	wantUpgradeInPlace(t)
 	shell(t, "systemctl try-restart supervisord")
 	wantRunning(t)
 	wantOutput(t, listFiles, before)
@@ -177,10 +160,13 @@ func checkEarlierRPM(t *testing.T, addition string) {
 	appendText(t, addition, "/etc/supervisor/supervisord.conf")
 	const listFiles = "sha256sum /etc/supervisor/supervisord.conf*"
 	before := shell(t, listFiles)
-	for _, verb := range []string{"install", "reinstall"} {
-		wantUpgradeInPlace(t, verb, "supervisorctl")
-		wantOutput(t, listFiles, before)
-	}
+	wantRefusal(t, "dnf install "+ourRPM, "rpm --query supvisors")
+	wantOutput(t, listFiles, before)
+	stopAndInstallRPM(t)
+	wantRunning(t)
+	wantOutput(t, listFiles, before)
+	wantUpgradeInPlace(t)
+	wantOutput(t, listFiles, before)
 	shell(t, "systemctl try-restart supervisord; systemctl is-enabled supervisor")
 	wantRunning(t)
 	wantOutput(t, "supervisorctl status | cut -d ' ' -f 1", "clock\n")
@@ -192,11 +178,10 @@ func checkEarlierRPM(t *testing.T, addition string) {
 }
 
 func checkEarlierRPMWithLeftovers(t *testing.T, _ string) {
-	const client = "supervisorctl -c /etc/supervisor/supervisord.conf"
 	startEarlierRPM(t)
 	addProgram(t, "/etc/supervisord.conf")
 	mustWrite(t, "/etc/systemd/system/supervisord.service.d/user.conf", "[Service]\nUser=nobody\n", 0o644)
-	printed := wantUpgradeInPlace(t, "install", client)
+	printed := stopAndInstallRPM(t)
 	if !strings.Contains(printed, "find /etc/supervisord.conf first") {
 		t.Error("the upgrade does not name the file that hides the service's")
 	}
@@ -214,15 +199,20 @@ func startEarlierRPM(t *testing.T) {
 	wantRunning(t)
 }
 
-// wantUpgradeInPlace passes our RPM to a verb of dnf, and checks with the command client that the daemon has become
-// the new binary while the program clock runs on. It returns the output of the installation.
-func wantUpgradeInPlace(t *testing.T, verb, client string) string {
+// stopAndInstallRPM replaces our earlier RPM while its service is stopped, and returns the output of the installation.
+func stopAndInstallRPM(t *testing.T) string {
 	t.Helper()
-	pid := shell(t, client+" pid clock")
-	printed := mustRun(t, "dnf", verb, ourRPM)
-	wantOutput(t, client+" pid clock", pid)
-	wantOutput(t, "readlink /proc/$("+client+" pid)/exe", "/usr/bin/supvisors\n")
-	return printed
+	return shell(t, "systemctl stop supervisor; dnf install "+ourRPM+"; systemctl start supervisor")
+}
+
+// wantUpgradeInPlace installs our RPM again, and checks that the daemon has become the new binary while the program
+// clock runs on.
+func wantUpgradeInPlace(t *testing.T) {
+	t.Helper()
+	pid := shell(t, "supervisorctl pid clock")
+	mustRun(t, "dnf", "reinstall", ourRPM)
+	wantOutput(t, "supervisorctl pid clock", pid)
+	wantOutput(t, "readlink /proc/$(supervisorctl pid)/exe", "/usr/bin/supvisors\n")
 }
 
 // wantConfig checks that the service reads the file config, and that "cluster init" without -c extends that file.

@@ -25,7 +25,8 @@ func sourceDir(root string) string { return filepath.Join(root, "tools", "packag
 // from the checkout, so that paths in the manual and the examples are valid in both places.
 func writeCommonFiles(root, tree string) error {
 	list, err := runCommand(exec.Command("git", "-C", root, "ls-files", "-z", "--", "LICENSE", "README.md",
-		"ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "STYLE.md", "contributing", "docs", "examples"))
+		"CHANGELOG.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "STYLE.md", "contributing", "docs",
+		"examples"))
 	if err != nil {
 		return err
 	}

@@ -1,9 +1,10 @@
 #!/bin/sh
 # The job of a CI system, which sets BRANCH, SUPVISORS_URL and the secret SUPVISORS_TOKEN.
+# supervisorctl reads the token from that variable.
 set -eu
 
 apply() {
-	supervisorctl -s "$SUPVISORS_URL" -u token -p "$SUPVISORS_TOKEN" apply "$(dirname "$0")/deploy" "$@"
+	supervisorctl -s "$SUPVISORS_URL" apply "$(dirname "$0")/deploy" "$@"
 }
 
 if [ "$BRANCH" = main ]; then

@@ -53,6 +53,8 @@ type Route struct {
 	NeedsVerifiedCaller bool
 	// Origins lists the origins that are exempt from SameSite. It comes from the option cors_origins.
 	Origins []string
+	// Operable, if not nil, names the changes that need only the role operate.
+	Operable Operable
 	// Wait, if not nil, is called before the handler and may block to delay the request.
 	Wait func(context.Context)
 }
@@ -100,7 +102,7 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			r.Host = host
 		}
 		out := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
-		rejected = route.authorize(r, h, sites)
+		rejected = route.authorize(r, sites)
 		// A browser sends the proxy's session cookie with the requests of any site.
 		if a.proxyFor(&route) != nil && route.isFromOtherSite(r) && !opensPage(r) {
 			rejected = &rejection{status: http.StatusForbidden, reason: otherSiteReason, asJSON: route.JSON}
@@ -175,8 +177,14 @@ func (a *Authenticator) authenticate(
 	default:
 		rejected = &rejection{status: http.StatusUnauthorized, reason: "Unauthorized", asJSON: route.JSON}
 		rejected.expiry = a.Tokens.describeExpiry(password)
+		rejected.omitsPrompt = password != "" && isFromDashboardScript(r)
 	}
 	return client, m, rejected
+}
+
+// isFromDashboardScript reports whether an open page of the dashboard has sent r in the background.
+func isFromDashboardScript(r *http.Request) bool {
+	return strings.HasPrefix(r.URL.Path, "/ui/api/") && !strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
 // identifyPeer identifies the client from its connection alone, ignoring any credentials in the request.
@@ -241,9 +249,8 @@ func (a *Authenticator) requiresLogin(users map[string]*principal, name, passwor
 
 const otherSiteReason = "requests from a page of another site are not allowed"
 
-// authorize returns the reason why the authenticated caller may not send r to h, or nil if the request is
-// allowed.
-func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.CrossOriginProtection) *rejection {
+// authorize returns the reason why the authenticated caller may not send r, or nil if the request is allowed.
+func (route *Route) authorize(r *http.Request, sites *http.CrossOriginProtection) *rejection {
 	if route.SameSite {
 		if err := sites.Check(r); err != nil && route.API == caller.REST {
 			return &rejection{
@@ -265,7 +272,7 @@ func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.Cross
 	need := rpc.Admin
 	if isReadOnlyRequest(r) {
 		need = rpc.Read
-	} else if api, ok := h.(Operable); ok && api.Operates(r) {
+	} else if route.Operable != nil && route.Operable.Operates(r) {
 		need = rpc.Act
 	}
 	if fault := rpc.Permit(r.Context(), need); fault != nil {
@@ -383,6 +390,9 @@ type rejection struct {
 	asJSON     bool
 	// expiry is sent as rpc.ReasonHeader. It is empty unless the request has a token that has expired.
 	expiry string
+	// omitsPrompt keeps a browser from asking for a password. The browser would hold back the response meanwhile, so
+	// a page could not distinguish an expired login from an unreachable node.
+	omitsPrompt bool
 }
 
 func (e *rejection) write(w http.ResponseWriter) {
@@ -400,7 +410,7 @@ func (e *rejection) write(w http.ResponseWriter) {
 	case e.asJSON:
 		rest.Unauthorized(w)
 	default:
-		if e.status == http.StatusUnauthorized {
+		if e.status == http.StatusUnauthorized && !e.omitsPrompt {
 			w.Header().Set("WWW-Authenticate", `Basic realm="default"`)
 		}
 		http.Error(w, e.reason, e.status)

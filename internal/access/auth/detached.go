@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
 // attachment tracks whether the node still belongs to its cluster. A node that was removed or revoked does not
@@ -53,7 +53,7 @@ func (g *Gate) untilDetached() context.Context {
 }
 
 // tokenUserPrefix begins the user name of a caller who has logged in with a token.
-const tokenUserPrefix = config.TokenUser + ":"
+const tokenUserPrefix = caller.TokenPrefix
 
 func (m *principal) isToken() bool { return strings.HasPrefix(m.Name, tokenUserPrefix) }
 

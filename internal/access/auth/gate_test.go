@@ -342,7 +342,7 @@ func TestKeyAPIs(t *testing.T) {
 	h := (&Authenticator{
 		Gate:  g,
 		Login: config.Login{Username: "ops", Password: "p"},
-	}).Protect(keyed{}, Route{JSON: true, HasAPIKeys: true})
+	}).Protect(keyed{}, Route{JSON: true, HasAPIKeys: true, Operable: keyed{}})
 	for _, tt := range []struct {
 		login, verb, path string
 		code              int

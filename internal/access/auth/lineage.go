@@ -74,6 +74,6 @@ func (t *Token) descendsFrom(maker *Token) bool {
 	if slices.Contains(t.Lineage, maker.ID()) {
 		return true
 	}
-	// Earlier releases store no lineage, and a revoked maker has lost its ID. The name and the time then decide.
+	// A stored token may have no lineage, and a revoked maker has lost its ID. The name and the time then decide.
 	return (t.Lineage == nil || maker.Sum == "") && t.By == tokenUserPrefix+maker.Name && !t.Created.Before(maker.Created)
 }

@@ -54,7 +54,7 @@ func TestDescendants(t *testing.T) {
 	}
 	check(tokens, "child", "far")
 
-	// An earlier release passes the tokens on without their lineage, which a later exchange restores.
+	// A node has stored the tokens without their lineage, which a later exchange restores.
 	relayed := tokens.All()
 	for i := range relayed {
 		relayed[i].Lineage = nil

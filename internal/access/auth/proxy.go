@@ -80,13 +80,14 @@ func (a *Authenticator) isTLSEndedLocally(r *http.Request, route *Route) bool {
 		r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
-// hasSent reports whether r comes from a trusted address and has the proxy's secret.
+// hasSent reports whether r comes from a trusted address and has the proxy's secret. Without a secret, no request
+// counts as the proxy's, because every process at a trusted address could send the same headers.
 func (p *trustedProxy) hasSent(r *http.Request) bool {
-	if !p.trusts(parseHop(r.RemoteAddr)) {
+	if p.Secret == "" || !p.trusts(parseHop(r.RemoteAddr)) {
 		return false
 	}
 	sent := r.Header.Get("Proxy-Secret")
-	return p.Secret == "" || subtle.ConstantTimeCompare([]byte(sent), []byte(p.Secret.Reveal())) == 1
+	return subtle.ConstantTimeCompare([]byte(sent), []byte(p.Secret.Reveal())) == 1
 }
 
 func (p *trustedProxy) trusts(addr netip.Addr) bool {

@@ -31,6 +31,20 @@ func proxyRequest(t *testing.T) *http.Request {
 	return r
 }
 
+// TestProxyWithoutSecret checks that the headers count for nothing, and that the port still asks for a login.
+func TestProxyWithoutSecret(t *testing.T) {
+	g, _ := gateOf(nil)
+	cfg := proxyConfig()
+	cfg.Users, cfg.ProxyLogin.Secret = nil, ""
+	g.Configure(cfg, "one")
+	r, w := proxyRequest(t), httptest.NewRecorder()
+	r.Header.Del("Proxy-Secret")
+	(&Authenticator{Gate: g}).Protect(http.NotFoundHandler(), Route{}).ServeHTTP(w, r)
+	if w.Code != http.StatusUnauthorized {
+		t.Errorf("got status %d, want 401", w.Code)
+	}
+}
+
 func TestProxyLogin(t *testing.T) {
 	g, _ := gateOf(nil)
 	g.Configure(proxyConfig(), "one")

@@ -7,7 +7,6 @@ import (
 
 const (
 	// maxListBytes bounds the JSON of all tokens, including the revoked and expired ones that are still remembered.
-	// Earlier releases send the whole list in one request, and a node accepts 4 MiB.
 	maxListBytes = 3 << 20
 	// maxBatchBytes bounds the tokens in one request to a peer.
 	maxBatchBytes = 1 << 20
@@ -36,7 +35,7 @@ func fitsInList(fresh Token, all []Token) bool {
 }
 
 // Batches splits a list of tokens into batches that each fit in a request to a peer, with the latest changes
-// first. The list can exceed its size limit if an earlier release created it, or if nodes filled it during a
+// first. The list can exceed its size limit if an earlier release stored it, or if nodes filled it during a
 // network partition. Revocations must reach all nodes even then.
 func Batches(all []Token) (batches [][]Token) {
 	all = slices.SortedFunc(slices.Values(all), func(a, b Token) int { return b.Changed.Compare(a.Changed) })

@@ -62,8 +62,8 @@ func TestRevocationLeadsTheBatches(t *testing.T) {
 	}
 }
 
-// TestNodeOfTokenInMixedCluster passes a token through an earlier release, which drops the field Node.
-func TestNodeOfTokenInMixedCluster(t *testing.T) {
+// TestMergeRestoresNodeOfToken merges a token with a copy that was stored without the field Node.
+func TestMergeRestoresNodeOfToken(t *testing.T) {
 	whole := Token{Name: "ci", Sum: "1", Node: "n2", Changed: time.Now()}
 	stripped := whole
 	stripped.Node = ""

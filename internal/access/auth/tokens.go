@@ -37,9 +37,9 @@ type Token struct {
 	Expires  time.Time `json:"expires,omitzero"`
 	Created  time.Time `json:"created"`
 	By       string    `json:"by,omitempty"`
-	// Node is the node that created the token. It is empty if an earlier release created or relayed the token.
+	// Node is the node that created the token. A token that an earlier release has stored may lack it.
 	Node string `json:"node,omitempty"`
-	// Lineage lists the tokens that this one descends from. Like Node, it is lost in earlier releases.
+	// Lineage lists the tokens that this one descends from. Like Node, it may be missing from a stored token.
 	Lineage caller.Lineage `json:"lineage,omitempty"`
 	// Requested has the patterns as the user gave them, if Programs has more. It grants nothing.
 	Requested []string `json:"requested,omitempty"`
@@ -58,7 +58,7 @@ func (t Token) Revoked() Token {
 	return t
 }
 
-// lacksFieldsOf reports whether t is a copy of other that a node of an earlier release has passed on.
+// lacksFieldsOf reports whether t is a copy of other that an earlier release has stored without some fields.
 func (t *Token) lacksFieldsOf(other Token) bool {
 	return t.Node == "" && other.Node != "" || len(t.Lineage) < len(other.Lineage) ||
 		len(t.Requested) < len(other.Requested)

@@ -3,7 +3,7 @@
 //
 // Start with [Address.Listen] and [Unix.Listen], which open TCP and Unix sockets. [Sockets] passes the open sockets
 // to the next binary during an upgrade. [Split] routes the connections of a port by protocol, and [NewServer] returns
-// an HTTP server with suitable limits.
+// an HTTP server with suitable limits. [Clients] keeps clients within their share of the descriptors.
 //
 // The package guarantees the following:
 //

@@ -4,15 +4,21 @@ import (
 	"bytes"
 	"crypto/tls"
 	"net"
+	"slices"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // maxInspectedBytes limits how much of a request is searched for the Host header. The HTTP server rejects
 // longer headers anyway.
 const maxInspectedBytes = maxHeaderBytes
 
-// WithHost returns a listener that adds a missing Host header to the first HTTP/1.1 request of each connection.
-// Supervisor serves hand-written clients that omit the header, but net/http rejects them. Later requests are
-// not changed, because clients that reuse connections are HTTP libraries, which send the header.
+// WithHost returns a listener that repairs the Host header of the first request of each connection, where Supervisor
+// serves a client that net/http would reject.
+//
+// It adds a missing header, which hand-written clients omit. Later requests need no such repair, because clients that
+// reuse connections are HTTP libraries. On a Unix socket, it also replaces an invalid header, because the usual client
+// in Python sends the socket's path. That connection ends after one request, so that the next one is repaired too.
 func WithHost(ln net.Listener) net.Listener { return hostListener{Listener: ln} }
 
 type hostListener struct{ net.Listener }
@@ -29,7 +35,7 @@ func (l hostListener) Accept() (net.Conn, error) {
 	return &hostConn{Conn: c}, nil
 }
 
-// A hostConn buffers the header of the first request, so that it can insert a missing Host line.
+// A hostConn buffers the header of the first request, so that it can repair the Host line.
 type hostConn struct {
 	net.Conn
 	checked bool
@@ -55,15 +61,13 @@ func (c *hostConn) Read(p []byte) (int, error) {
 }
 
 // CloseWrite lets http.Server half-close the connection, so that the client receives the last response.
-func (c *hostConn) CloseWrite() error {
-	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
-		return half.CloseWrite()
-	}
-	return nil
-}
+func (c *hostConn) CloseWrite() error { return closeWrite(c.Conn) }
 
-// readHeader buffers the request header, and inserts a Host line after the request line if it is missing. A
-// read error or timeout ends the buffering, and net/http then receives the bytes that have arrived.
+// NetConn returns the underlying connection.
+func (c *hostConn) NetConn() net.Conn { return c.Conn }
+
+// readHeader buffers the request header, and repairs its Host line. A read error or timeout ends the buffering, and
+// net/http then receives the bytes that have arrived.
 func (c *hostConn) readHeader() {
 	chunk := make([]byte, 4096)
 	for !isHeaderComplete(c.buf) && len(c.buf) < maxInspectedBytes && c.err == nil {
@@ -73,27 +77,30 @@ func (c *hostConn) readHeader() {
 	}
 	c.checked = true
 	head := c.buf[:min(len(c.buf), maxInspectedBytes)]
-	end := bytes.IndexByte(head, '\n')
-	if end < 0 || !bytes.Contains(head[:end], []byte(" HTTP/1.1")) || hasHost(head[end+1:]) {
-		return
+	requestLine, _, isComplete := bytes.Cut(head, []byte("\n"))
+	start, end, host := findHost(head)
+	switch {
+	case end == 0 && isComplete && bytes.Contains(requestLine, []byte(" HTTP/1.1")):
+		c.buf = slices.Insert(c.buf, len(requestLine)+1, []byte("Host: localhost\r\n")...)
+	case !httpguts.ValidHostHeader(host) && c.LocalAddr().Network() == "unix":
+		c.buf = slices.Replace(c.buf, start, end, []byte("Host: localhost\r\nConnection: close\r\n")...)
 	}
-	rest := append([]byte("Host: localhost\r\n"), c.buf[end+1:]...)
-	c.buf = append(c.buf[:end+1:end+1], rest...)
 }
 
 func isHeaderComplete(b []byte) bool {
 	return bytes.Contains(b, []byte("\r\n\r\n")) || bytes.Contains(b, []byte("\n\n"))
 }
 
-// hasHost reports whether the header lines that follow the request line include a Host header.
-func hasHost(head []byte) bool {
-	for line := range bytes.Lines(head) {
+// findHost returns the offsets and the value of the Host line of a request. end is 0 if there is none.
+func findHost(request []byte) (start, end int, host string) {
+	for line := range bytes.Lines(request) {
 		if len(bytes.TrimSpace(line)) == 0 {
-			return false // An empty line ends the header.
+			break // An empty line ends the header.
 		}
-		if name, _, ok := bytes.Cut(line, []byte(":")); ok && bytes.EqualFold(name, []byte("host")) {
-			return true
+		if name, value, ok := bytes.Cut(line, []byte(":")); ok && bytes.EqualFold(name, []byte("host")) {
+			return start, start + len(line), string(bytes.TrimSpace(value))
 		}
+		start += len(line)
 	}
-	return false
+	return 0, 0, ""
 }

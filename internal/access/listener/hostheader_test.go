@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -35,6 +36,7 @@ func TestWithHost(t *testing.T) {
 		{"old protocol", "GET /c HTTP/1.0\r\n\r\n", 1, 200, " /c "},
 		{"in the body only", "POST /d HTTP/1.1\r\nContent-Length: 9\r\n\r\nHost: x\r\n", 1, 200,
 			"localhost /d Host: x\r\n"},
+		{"path on TCP", "GET /b HTTP/1.1\r\nHost: /run/s.sock\r\n\r\n", 1, 400, "400 Bad Request"},
 		{"garbage", "\x16\x03\x01\r\n\r\n", 1, 400, "400 Bad Request"},
 		{"bare line feeds", "GET /e HTTP/1.1\n\n", 1, 200, "localhost /e "},
 	} {
@@ -61,5 +63,28 @@ func TestWithHost(t *testing.T) {
 				t.Errorf("status %d, %q, %v; want %d, %q", resp.StatusCode, body, err, tt.status, tt.body)
 			}
 		})
+	}
+}
+
+// A client that names the socket's path must be asked to reconnect, because only its first request is repaired.
+func TestWithHostOnUnixSocket(t *testing.T) {
+	ln, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}
+	go server.Serve(WithHost(ln))
+	defer server.Close()
+	for host, wantClose := range map[string]bool{"localhost": false, "/run/s.sock": true, "my socket:80": true} {
+		c, err := net.Dial("unix", ln.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		fmt.Fprintf(c, "POST / HTTP/1.1\r\nConnection: keep-alive\r\nHost: %s\r\nContent-Length: 2\r\n\r\nhi", host)
+		resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+		if err != nil || resp.StatusCode != http.StatusOK || resp.Close != wantClose {
+			t.Errorf("%s: got %+v, %v", host, resp, err)
+		}
 	}
 }

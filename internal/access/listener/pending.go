@@ -1,7 +1,6 @@
 package listener
 
 import (
-	"context"
 	"net"
 	"net/http"
 	"sync"
@@ -18,31 +17,30 @@ type PendingConns struct {
 	drained chan struct{}
 }
 
-type arrivalKey struct{}
-
-// TrackPendingConns starts tracking the connections of server, which must not be serving yet. It sets the
-// server's ConnContext and ConnState, and wraps its Handler.
+// TrackPendingConns starts tracking the connections of a server from [NewServer], which must not be serving yet. It
+// sets the server's ConnState, and wraps its Handler.
 func TrackPendingConns(server *http.Server) *PendingConns {
 	a := &PendingConns{pending: map[net.Conn]struct{}{}}
-	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.pending[c] = struct{}{}
-		return context.WithValue(ctx, arrivalKey{}, c)
-	}
 	server.ConnState = func(c net.Conn, state http.ConnState) {
-		if state == http.StateClosed || state == http.StateHijacked {
+		switch state {
+		case http.StateNew:
+			a.add(c)
+		case http.StateClosed, http.StateHijacked:
 			a.remove(c)
 		}
 	}
 	h := server.Handler
 	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c, ok := r.Context().Value(arrivalKey{}).(net.Conn); ok {
-			a.remove(c)
-		}
+		a.remove(connOf(r))
 		h.ServeHTTP(w, r)
 	})
 	return a
+}
+
+func (a *PendingConns) add(c net.Conn) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.pending[c] = struct{}{}
 }
 
 func (a *PendingConns) remove(c net.Conn) {

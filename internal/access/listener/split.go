@@ -78,14 +78,10 @@ func NewSplit(ln net.Listener, secure *TLSOptions, firstByteTimeout time.Duratio
 func (s *Split) Addr() net.Addr { return s.ln.Addr() }
 
 // Drain stops accepting connections, and waits up to the timeout until all accepted connections have been
-// delivered to their outlets. New clients wait in the listen backlog.
+// delivered to their outlets. New clients wait in the listen backlog, if [Sockets] holds the socket open.
 func (s *Split) Drain(timeout time.Duration) {
 	s.draining.Store(true)
-	if port, ok := s.ln.(interface{ SetDeadline(time.Time) error }); ok {
-		_ = port.SetDeadline(time.Now()) // An error means that the listener is already closed.
-	} else {
-		s.ln.Close() // Nothing else interrupts the Accept of a wrapped listener.
-	}
+	s.ln.Close()
 	delivered := make(chan struct{})
 	go func() {
 		s.wg.Wait()
@@ -166,11 +162,11 @@ func (s *Split) routeConn(c net.Conn) {
 	case s.secure != nil && (first[0] == StreamByte || first[0] == PacketByte):
 		c.Close()
 	case first[0] == HopByte:
-		s.Hops.deliver(c)
+		s.Hops.deliver(exempt(c))
 	case first[0] == StreamByte:
-		s.Streams.deliver(c)
+		s.Streams.deliver(exempt(c))
 	case first[0] == PacketByte:
-		s.Packets.deliver(c)
+		s.Packets.deliver(exempt(c))
 	default:
 		s.HTTP.deliver(&peekedConn{Conn: c, first: first[0], unread: true})
 	}
@@ -291,9 +287,15 @@ func (c *peekedConn) Read(p []byte) (int, error) {
 }
 
 // CloseWrite lets http.Server half-close the connection, so that the client receives the last response.
-func (c *peekedConn) CloseWrite() error {
-	if cw, ok := c.Conn.(interface{ CloseWrite() error }); ok {
-		return cw.CloseWrite()
+func (c *peekedConn) CloseWrite() error { return closeWrite(c.Conn) }
+
+// NetConn returns the underlying connection.
+func (c *peekedConn) NetConn() net.Conn { return c.Conn }
+
+// closeWrite half-closes a connection, if its type can do that.
+func closeWrite(c net.Conn) error {
+	if half, ok := c.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
 	}
 	return errors.ErrUnsupported
 }

@@ -47,6 +47,7 @@ func (s *Split) handshake(c net.Conn) {
 			conn.NetConn().Close()
 			return
 		}
+		exempt(conn)
 	}
 	outlet.deliver(conn)
 }

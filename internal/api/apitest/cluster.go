@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/rules"
@@ -482,10 +483,11 @@ func NewNodeDaemon(t *testing.T, programs string, prepare func(*Daemon)) *Daemon
 			return all
 		})
 		f.nodes[0].local = func(o cluster.Order) error {
+			cmd := intent.Command{IsFromCluster: true}
 			if o.Action == cluster.StartProcess {
-				return d.Sup.StartProcessArgs(context.Background(), o.Namespec, o.ExtraArgs, false)
+				return d.Sup.StartProcessArgs(context.Background(), cmd, o.Namespec, o.ExtraArgs, false)
 			}
-			return d.Sup.StopProcess(context.Background(), o.Namespec, false)
+			return d.Sup.StopProcess(context.Background(), cmd, o.Namespec, false)
 		}
 		f.Operate()
 		heard := f.heard

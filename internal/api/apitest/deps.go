@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/drain"
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
@@ -45,7 +46,8 @@ func Deps(t *testing.T, sup *supervisortest.Supervisor) api.Deps {
 		Scheduler:         noReplicas{},
 		SupervisorVersion: "4.3.0",
 		PID:               4711,
-		UnsavedRequests:   func() []string { return nil },
+		UnsavedChanges:    func() []ops.Change { return nil },
+		StoredChanges:     func() []ops.Change { return nil },
 		HasUnsavedTokens:  func() bool { return false },
 		Log:               sup.Log,
 		Binary:            func() api.Binary { return api.Binary{} },
@@ -107,6 +109,14 @@ func (noAuthority) Certificates() (string, certs.Shared) { return "", certs.Shar
 type noRollouts struct{ api.Rollouts }
 
 func (noRollouts) OldestAppVersionSince(string) int64 { return 0 }
+
+func (noRollouts) IsGroupOfSet(string) bool { return false }
+
+func (noRollouts) ReviewSoleAccess(context.Context, []process.Namespec) {}
+
+func (noRollouts) BeginSiteCheck(context.Context, []process.Namespec) api.SiteCheck {
+	return func(context.Context, process.Namespec) (api.SiteResult, error) { return api.SiteResult{}, nil }
+}
 
 type noLeases struct{ api.Owners }
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/listing"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // Cluster is the part of the cluster node that this package uses.
@@ -67,21 +67,18 @@ func Nodes(view *cluster.View, job *cluster.ProcessView) (nodes []*cluster.Insta
 	return nodes
 }
 
-// ResumeEverywhere resumes the schedule of a job on each running node where the job is enabled. Nodes with an
-// older version that lacks ops.resumeJob are skipped.
+// ResumeEverywhere resumes the schedule of a job on each running node where the job is enabled.
 func ResumeEverywhere(ctx context.Context, sup *supervisor.Supervisor, c Cluster, job *cluster.ProcessView) error {
 	view := c.View()
 	var failed []error
 	for _, node := range Nodes(view, job) {
 		var err error
 		if node == view.Self {
-			_, err = sup.ResumeJob(ctx, job.Namespec)
+			_, err = sup.ResumeJob(ctx, carrier.Command(ctx), job.Namespec)
 		} else {
 			_, err = c.Call(ctx, node.Identifier, "ops.resumeJob", job.Namespec.String())
 		}
-		if err != nil && rpc.AsFault(err).Code != rpc.UnknownMethod {
-			failed = append(failed, err)
-		}
+		failed = append(failed, err)
 	}
 	return errors.Join(failed...)
 }
@@ -112,7 +109,7 @@ func RunReplicated(
 	isOutdated := func(o cluster.Offer) bool { return o.Identifier == self && o.IsOutdated }
 	_, err := sup.Process(name)
 	if err == nil && !slices.ContainsFunc(job.Offers, isOutdated) || len(peers) == 0 {
-		return sup.StartProcess(ctx, name, wait)
+		return sup.StartProcess(ctx, carrier.Command(ctx), name, wait)
 	}
 	// Unlike startProcess, start_args never passes the request on, so two nodes cannot send it back and forth.
 	_, err = c.Call(ctx, peers[0].Identifier, "supvisors.start_args", name.String(), "", wait)

@@ -4,7 +4,7 @@
 //
 // Each step is a call of an RPC method on the user's behalf, so the acting node authorizes and records it like any other
 // call. For the same reason the package needs nothing else of the daemon, and package fallback can run it in the client
-// against Supervisor and older daemons.
+// against Supervisor and the original Supvisors.
 //
 // Start reading at [Runner.Run]. route.go has the rules for managed processes, and replicas.go those for replicas.
 package control

@@ -44,8 +44,8 @@ func (w *ElectionWaiter) Retry(ctx context.Context, call func() error) (err erro
 	return err
 }
 
-// wrap returns a function that makes each call with Retry.
-func (w *ElectionWaiter) wrap(call CallFunc) CallFunc {
+// Wrap returns a function that makes each call with Retry.
+func (w *ElectionWaiter) Wrap(call CallFunc) CallFunc {
 	return func(ctx context.Context, node, method string, out any, args ...any) error {
 		return w.Retry(ctx, func() error { return call(ctx, node, method, out, args...) })
 	}

@@ -126,6 +126,7 @@ type processInfo struct {
 // ran them last. The server learns of a change with a short delay, which would mislead a command that directly
 // follows another. The entries for a node that does not respond stay unchanged.
 func (o *operation) confirmLocations(ctx context.Context, words []string) {
+	o.silentNodes = nil
 	var nodes []string
 	for name, l := range o.locations {
 		if slices.ContainsFunc(words, func(word string) bool { return Selects(word, name) }) {
@@ -139,14 +140,16 @@ func (o *operation) confirmLocations(ctx context.Context, words []string) {
 	var responses []struct {
 		Node  string        `xmlrpc:"node"`
 		Value []processInfo `xmlrpc:"value"`
+		Code  int           `xmlrpc:"code"`
+		Error string        `xmlrpc:"error"`
 	}
 	_ = o.runner.Call(ctx, "", "ops.on", &responses, strings.Join(nodes, ","), "supervisor.getAllProcessInfo")
 	o.locations = maps.Clone(o.locations)
-	o.silentNodes = nodes
 	for _, response := range responses {
 		node := response.Node
-		if len(response.Value) > 0 {
-			o.silentNodes = slices.DeleteFunc(o.silentNodes, func(other string) bool { return other == node })
+		// A node that shuts down has a fault for every call, and is about to stop its processes.
+		if response.Error != "" && (response.Code == 0 || response.Code == rpc.ShutdownState) {
+			o.silentNodes = append(o.silentNodes, node)
 		}
 		for _, info := range response.Value {
 			l, isManaged := o.locations[info.Namespec()]

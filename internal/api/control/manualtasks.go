@@ -21,7 +21,11 @@ func (o *operation) skipsTasksOf(word string) bool {
 
 // withoutTasks returns the replicas that a start of word acts on. found holds the replicas that word selects. If word
 // was expanded from the bare name of an app, withoutTasks removes the manual tasks, and tells the user about them.
+// "all" selects no task either.
 func (o *operation) withoutTasks(word string, found []Replica) []Replica {
+	if word == "all" {
+		return slices.DeleteFunc(found, Replica.isTask)
+	}
 	if !o.skipsTasksOf(word) {
 		return found
 	}
@@ -48,7 +52,15 @@ func (o *operation) isSelectedByName(name string) bool {
 		isSelecting := !strings.HasPrefix(word, "!") && !o.replicas.isApp(word)
 		return isSelecting && (word == "all" || slices.Contains(SelectNames([]string{name}, []string{word}), name))
 	}
-	return slices.ContainsFunc(o.replicas.Expand(o.request.Typed), selects)
+	return slices.ContainsFunc(o.typedProcesses(), selects)
+}
+
+// typedProcesses returns the words of the user that may select single processes. It expands the names of programs.
+func (o *operation) typedProcesses() []string {
+	if o.runner.NamesApplications {
+		return nil
+	}
+	return o.replicas.Expand(o.request.Typed)
 }
 
 // dropUnnamedTasks removes the unnamed tasks from the names of processes into which patterns were expanded.
@@ -60,8 +72,7 @@ func (o *operation) dropUnnamedTasks(names []string) []string {
 }
 
 // namesToStart returns the names to send to the scheduler in order to start words. It replaces the name of an app that
-// has manual tasks with the names of the app's other programs. That way, the scheduler of an earlier release skips the
-// tasks too.
+// has manual tasks with the names of the app's other programs. The scheduler would start the tasks for "app:*".
 func (o *operation) namesToStart(words []string) (names []string) {
 	for _, word := range words {
 		var others []string

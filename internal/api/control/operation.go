@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
@@ -17,6 +16,7 @@ import (
 type operation struct {
 	runner  Runner
 	request ops.Request
+	verb    ops.Verb
 	// node is the node that the user has chosen. It is empty for the server.
 	node string
 	// isOneOfMany is set if the request also runs on other nodes.
@@ -38,30 +38,42 @@ type operation struct {
 	withdrawals map[string]rpc.Fault
 	// withdrawn lists the processes for which withdrawStarts has sent a stop to the cluster.
 	withdrawn []string
-	// silentNodes lists the nodes that have returned no processes to confirmLocations.
+	// silentNodes lists the nodes that have not answered confirmLocations.
 	silentNodes []string
 	// startsAll is set if the operation starts or restarts all processes of its node at once.
 	startsAll bool
+	// stoppedMeanwhile lists the replicas that a user has stopped during the first half of "restart all".
+	stoppedMeanwhile []string
+	// stoppedEarly lists the runs that stopEarly has stopped.
+	stoppedEarly []stopTarget
 	// blocked lists the starts whose results have not been reported yet; see blockedstarts.go.
 	blocked []blockedStart
 
 	hasFailed bool
+	// failures lists the names of the events that are failures.
+	failures []string
 	// observerErr is the first error of Runner.Observe.
 	observerErr error
 }
 
 func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
+	o.verb = verb
 	names, err := o.resolve(ctx, verb)
 	if err != nil {
 		return err
 	}
 	if slices.Contains(names, "all") && !o.request.IsRolling {
-		names = []string{"all"}
 		o.startsAll = verb == ops.Start || verb == ops.Restart
+		tasks := slices.DeleteFunc(names, func(word string) bool { return !o.startsAll || !o.replicas.namesTask(word) })
+		names = append([]string{"all"}, tasks...)
 	}
 	o.awaitLocations(ctx, verb, names)
 	o.confirmLocations(ctx, names)
+	if verb == ops.Start {
+		o.awaitSilentNodes(ctx, names)
+	}
 	if verb == ops.Stop {
+		ctx = o.withScopeOfStop(ctx, names)
 		if err := o.withdrawStarts(ctx, names); err != nil {
 			return err
 		}
@@ -71,6 +83,8 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 		return err
 	}
 	switch {
+	case verb == ops.Stop:
+		err = o.stop(ctx, names)
 	case verb != ops.Restart:
 		a := actions[verb]
 		a.args = args
@@ -81,19 +95,19 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 		err = o.restart(ctx, names)
 	}
 	o.reportBlockedStarts(ctx)
-	if verb == ops.Stop && err == nil {
-		o.warnOfUnreachedNodes(ctx, names)
-		o.warnOfUnrecordedStops(names)
-		if o.runner.ListsLastingStops && slices.Contains(names, "all") {
-			o.adviseOnLastingStops(ctx)
-		}
-	}
 	return cmp.Or(err, o.observerErr)
 }
 
 // perform performs an action on each named process or group.
 func (o *operation) perform(ctx context.Context, a action, names []string) error {
 	for len(names) > 0 && o.observerErr == nil {
+		if members, others := o.splitSequence(a, names); members != nil {
+			if err := o.startMembers(ctx, a, members); err != nil {
+				return err
+			}
+			names = others
+			continue
+		}
 		name, count := names[0], 1
 		var err error
 		hasWithdrawn := o.reportWithdrawals(a, name)
@@ -107,7 +121,7 @@ func (o *operation) perform(ctx context.Context, a action, names []string) error
 			err = o.restartInTurn(ctx, names[:count]...)
 		case o.replicas.Has(name):
 			// Adjacent names of replicas share one request, so that they start or stop in parallel.
-			for count < len(names) && o.replicas.Has(names[count]) && !(a.followsStop && o.takesTurns(names[count])) {
+			for count < len(names) && o.sharesRequest(a, name, names[count]) {
 				count++
 			}
 			err = o.actWithReplicas(ctx, a, names[:count])
@@ -217,7 +231,10 @@ func (o *operation) call(ctx context.Context, method string, out any, args ...an
 
 func (o *operation) emit(e ops.Event) {
 	e.Node = o.node
-	o.hasFailed = o.hasFailed || e.IsFailure()
+	if e.IsFailure() {
+		o.hasFailed = true
+		o.failures = append(o.failures, e.Name)
+	}
 	if o.observerErr == nil {
 		o.observerErr = o.runner.observe(e)
 	}
@@ -259,7 +276,4 @@ func faultCode(err error) int {
 }
 
 // faultReason returns the text of an RPC fault without the name of its code.
-func faultReason(err error) string {
-	fault := rpc.AsFault(err)
-	return strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
-}
+func faultReason(err error) string { return rpc.AsFault(err).Detail() }

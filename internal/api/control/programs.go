@@ -20,6 +20,8 @@ type Program struct {
 	IsUneven     bool `xmlrpc:"uneven"`
 	// IsManualTask is true if the bare name of its app does not start or restart the program.
 	IsManualTask bool `xmlrpc:"manual_task"`
+	// IsTask is true for every manual task, even if it has the name of its group. "all" starts no task.
+	IsTask bool `xmlrpc:"task"`
 	// Server is the nick of the node that responded, and Nodes has the nicks of the eligible nodes.
 	Server   string    `xmlrpc:"server"`
 	Nodes    []string  `xmlrpc:"nodes"`
@@ -112,6 +114,19 @@ func (all Programs) isManualTask(word string) bool {
 	return slices.ContainsFunc(all, func(p Program) bool { return p.IsManualTask && p.Namespec() == name })
 }
 
+// namesTask reports whether word is the name of a task, or of one of its replicas.
+func (all Programs) namesTask(word string) bool {
+	found, _ := all.Find(word)
+	return !IsSelection(word) && len(found) > 0 && found[0].isTask()
+}
+
+func (r Replica) isTask() bool { return r.Program.IsTask || r.Program.IsManualTask }
+
+// isStopped reports whether the replica stays down until a user starts it.
+func (r Replica) isStopped() bool {
+	return r.State == process.Stopped.String() && !r.IsStoppedAsUnhealthy
+}
+
 // Names returns the names of all replicas, without duplicates.
 func (all Programs) Names() (names []string) {
 	for _, p := range all {
@@ -142,8 +157,8 @@ func (all Programs) Expand(words []string) (expanded []string) {
 	return expanded
 }
 
-// FetchPrograms returns the replicated programs of some groups, or of all groups if there are no names. Supervisor and
-// earlier releases respond with a fault, and have no replicas.
+// FetchPrograms returns the replicated programs of some groups, or of all groups if there are no names. Supervisor
+// responds with a fault, and has no replicas.
 func FetchPrograms(ctx context.Context, call CallFunc, node string, groups []string) (Programs, error) {
 	var all Programs
 	err := call(ctx, node, "ops.replicas", &all, rpc.Map{{Name: "names", Value: groups}})

@@ -19,9 +19,20 @@ type replicaResult struct {
 	warning string
 }
 
+// sharesRequest reports whether the replicas of next join the request for those of first. The request for "all"
+// concerns only one node, so no other name joins it.
+func (o *operation) sharesRequest(a action, first, next string) bool {
+	return first != "all" && o.replicas.Has(next) && !(a.followsStop && o.takesTurns(next))
+}
+
 // actWithReplicas performs an action on the replicas that words select, and on the other processes of the groups
 // among the words.
 func (o *operation) actWithReplicas(ctx context.Context, a action, words []string) error {
+	words, err := o.runStepsOf(ctx, a, words)
+	if err != nil || len(words) == 0 {
+		return err
+	}
+	a.isInTurn = a.followsStop && slices.ContainsFunc(words, o.isInNamedApplication)
 	var results []replicaResult
 	var replicasErr, othersErr error
 	var request sync.WaitGroup
@@ -31,14 +42,19 @@ func (o *operation) actWithReplicas(ctx context.Context, a action, words []strin
 			selected = append(selected, o.requireReplicas(a, word)...)
 		}
 		selected = slices.DeleteFunc(selected, func(r Replica) bool { return o.isLeftOut(a, r.Namespec()) })
-		request.Go(func() { results, replicasErr = o.actOnReplicas(ctx, a, o.node, words, selected) })
+		if a.followsStop && slices.ContainsFunc(selected, o.isLeftByRestart) {
+			selected = slices.DeleteFunc(selected, o.isLeftByRestart)
+			request.Go(func() { results, replicasErr = o.actOnSome(ctx, a, selected) })
+		} else {
+			request.Go(func() { results, replicasErr = o.actOnReplicas(ctx, a, o.node, words, selected) })
+		}
 	}
 	// Replicas and other processes start side by side, because either may wait for the other.
 	if !a.startsProcess {
 		request.Wait()
 	}
 	for _, word := range words {
-		if IsSelection(word) && othersErr == nil {
+		if IsSelection(word) && !o.selectsOnlyReplicas(word) && !o.awaitsSteps(a, word) && othersErr == nil {
 			othersErr = o.actOnSelection(ctx, a, word)
 		}
 	}
@@ -72,6 +88,9 @@ func (o *operation) actOnReplicas(
 	if a.isInTurn {
 		options = append(options, rpc.Member{Name: "in_turn", Value: true})
 	}
+	if o.request.Soak != 0 && slices.ContainsFunc(selected, isService) { // A soak implies in_turn.
+		options = append(options, rpc.Member{Name: "soak", Value: o.request.Soak})
+	}
 	if (a.isInTurn || a.followsStop) && o.request.IsForced {
 		options = append(options, rpc.Member{Name: "force", Value: true})
 	}
@@ -97,6 +116,21 @@ func (o *operation) actOnReplicas(
 	}
 	runs, err := o.callHolders(ctx, a, jobsToRun)
 	return append(results, runs...), err
+}
+
+// actOnSome is like actOnListed for the replicas of several programs, on which it acts side by side.
+func (o *operation) actOnSome(ctx context.Context, a action, replicas []Replica) ([]replicaResult, error) {
+	var byProgram [][]Replica
+	for i, r := range replicas {
+		if i == 0 || r.Program.Namespec() != replicas[i-1].Program.Namespec() {
+			byProgram = append(byProgram, nil)
+		}
+		byProgram[len(byProgram)-1] = append(byProgram[len(byProgram)-1], r)
+	}
+	results := make([][]replicaResult, len(byProgram))
+	errs := make([]error, len(byProgram))
+	InParallel(len(byProgram), func(i int) { results[i], errs[i] = o.actOnListed(ctx, a, byProgram[i]) })
+	return slices.Concat(results...), cmp.Or(errs...)
 }
 
 // actOnListed performs an action on some replicas of one program, and on no others.

@@ -13,7 +13,7 @@ import (
 type selection struct {
 	// replicas has the replicated programs that the request may concern, as they were when it began.
 	replicas Programs
-	// namedApps lists the apps that the user has given by their bare name.
+	// namedApps lists the apps and the other groups with replicas that the user has given by their bare name.
 	namedApps []string
 	// namedApplications is like namedApps for the applications with rules.
 	namedApplications []string
@@ -25,12 +25,19 @@ func (s selection) isUnnamedJob(name string) bool {
 	return s.unnamedJobs[process.ParseNamespec(name).String()]
 }
 
+// isInNamedApp reports whether a word selects replicas of a group that the user has given by its bare name.
 func (s selection) isInNamedApp(word string) bool {
-	return word != "all" && slices.Contains(s.namedApps, process.ParseNamespec(word).Group)
+	return word != "all" && slices.Contains(s.namedApps, process.ParseNamespec(word).Group) && s.replicas.Has(word)
+}
+
+// selectsOnlyReplicas reports whether word is a "group:*" that stands for the bare name of a group with replicas. That
+// name selects none of the group's other processes.
+func (o *operation) selectsOnlyReplicas(word string) bool {
+	return o.isInNamedApp(word) && o.skipsTasksOf(word)
 }
 
 // resolve sets o.selection, and returns the names of the request without patterns and bare names of apps or
-// applications.
+// applications. It returns no names if it refuses the request.
 func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string, err error) {
 	if err := o.loadReplicas(ctx, verb); err != nil {
 		return nil, err
@@ -42,11 +49,19 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 	mayCoverJobs := slices.ContainsFunc(o.request.Typed, IsPattern) || len(o.namedApps)+len(o.namedApplications) > 0 ||
 		isOneByOne && slices.ContainsFunc(o.request.Typed, IsSelection)
 	if mayCoverJobs && (verb == ops.Start || verb == ops.Restart) {
-		o.unnamedJobs, err = UnnamedJobs(ctx, o.runner.Call, o.node, o.replicas.Expand(o.request.Typed))
+		o.unnamedJobs, err = UnnamedJobs(ctx, o.runner.Call, o.node, o.typedProcesses())
 	}
-	if err != nil || o.request.IsLocal || !slices.ContainsFunc(names, IsPattern) {
-		return names, err
+	if err == nil && !o.request.IsLocal && !o.runner.NamesApplications && slices.ContainsFunc(names, IsPattern) {
+		names, err = o.expandPatterns(ctx, verb, names)
 	}
+	if err == nil && o.refusesSoak(names) {
+		return nil, nil
+	}
+	return names, err
+}
+
+// expandPatterns returns the names of the processes that names and patterns select.
+func (o *operation) expandPatterns(ctx context.Context, verb ops.Verb, names []string) ([]string, error) {
 	known, err := localNames(ctx, o.runner.Call, o.node)
 	// Managed processes and replicas on other nodes are added, because the server may lack them.
 	isElsewhere := func(l Location) bool {
@@ -58,7 +73,10 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 			known = append(known, name)
 		}
 	}
-	names = SelectNames(known, o.replicas.Expand(names))
+	names = slices.DeleteFunc(SelectNames(known, o.replicas.Expand(names)), func(name string) bool {
+		isInGroup := slices.Contains(o.namedApps, process.ParseNamespec(name).Group)
+		return isInGroup && !o.replicas.Has(name) && !o.isSelectedByName(name)
+	})
 	if verb == ops.Start || verb == ops.Restart {
 		names = o.dropUnnamedTasks(names)
 		names = slices.DeleteFunc(names, func(name string) bool { return o.isKeptForUsers(name, verb == ops.Restart) })
@@ -73,9 +91,11 @@ func (o *operation) loadReplicas(ctx context.Context, verb ops.Verb) (err error)
 	words := o.request.Names
 	isAll := slices.Contains(words, "all")
 	// Supervisor's methods for all processes cover the replicas of the node. But none of them restarts, and none can
-	// skip a managed process.
-	isSkipped := func(l Location) bool { return o.routeOf(startAction, shortName(l.Group, l.Name)).rejection != "" }
-	if isAll && verb != ops.Restart && (verb != ops.Start || len(o.locations.Names(isSkipped)) == 0) {
+	// skip a managed process or run a task that the user has named too.
+	maySkip := func(l Location) bool {
+		return l.isFinishedStep() || o.routeOf(startAction, shortName(l.Group, l.Name)).rejection != ""
+	}
+	if isAll && verb != ops.Restart && (verb != ops.Start || len(words) == 1 && len(o.locations.Names(maySkip)) == 0) {
 		return nil
 	}
 	var groups []string
@@ -145,6 +165,8 @@ func LocalMembers(ctx context.Context, call CallFunc, node, word string, replica
 // one node, and "group:*" selects those of the group on any node.
 func (o *operation) members(ctx context.Context, word string) ([]string, error) {
 	switch {
+	case o.selectsOnlyReplicas(word):
+		return nil, nil
 	case IsSelection(word):
 	case o.replicas.Has(word):
 		return nil, nil

@@ -48,6 +48,8 @@ func (o *operation) routeOf(a action, name string) route {
 	case !isManaged, o.isOnOneNode() && isPlainStop:
 	case a.startsProcess && len(movedTo) > 0:
 		r.rejection = "meanwhile started on " + strings.Join(movedTo, ", ")
+	case a.startsProcess && !a.followsStop && !a.isConfined && o.isUnconfirmed(l):
+		r.rejection = describeUnconfirmed(l)
 	case isClusterWide && len(l.Running) == 1 && (o.request.IsServerArbitrary || o.isInNamedApplication(name)):
 		r.node = l.Running[0]
 	case isClusterWide && len(l.Running) > 1 && l.IsSequenced && o.isInNamedApplication(name):
@@ -178,7 +180,7 @@ func (o *operation) callMethod(ctx context.Context, a action, r route) (rpc.Faul
 // resumeJob resumes the schedule of a job on the node of its route, and returns that node's description of the
 // result. It also resumes the schedule on the node of the operation, where the stop of a restart may have ended it.
 func (o *operation) resumeJob(ctx context.Context, r route) (description string, err error) {
-	if r.node != o.node {
+	if r.node != o.node && !o.isRestartedWithApplication(r.name) {
 		err = o.call(ctx, "ops.resumeJob", nil, r.name)
 		if err != nil && faultCode(err) != rpc.BadName && faultCode(err) != rpc.Disabled {
 			return "", err
@@ -224,6 +226,11 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 			hasSpecialRoute = true
 		}
 	}
+	var steps []string
+	if isAll && a.startsProcess {
+		steps = o.locations.Names(o.isStepOfRemoteApplication)
+		hasSpecialRoute = hasSpecialRoute || len(steps) > 0
+	}
 	hasReplicas := o.replicas.Has(word)
 	hasMethod := isAll || a.groupMethod != ""
 	isPlain := hasMethod && !hasSpecialRoute && !hasReplicas && !o.isLimited(a) && !o.isInNamedApplication(word)
@@ -250,6 +257,7 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 	if !hasSpecialRoute && len(local) > 0 && isPlainStop {
 		return nil, nil
 	}
+	o.skipNeedlessSteps(a, steps, local, managed)
 	return o.selectMembers(a, local, managed), nil
 }
 
@@ -298,30 +306,41 @@ func (o *operation) sequenceOf(r route) int { return o.locations[r.name].StartSe
 
 // actOnRoutes performs an action on many processes in the order of their start sequence, or in reverse order
 // for a stop. Processes with the same sequence number are handled in parallel. It starts a sequence only where
-// followsSequence does not apply, as on a server without a Master or of an earlier release.
+// followsSequence does not apply, as on a server without a Master, or on the original Supvisors.
 func (o *operation) actOnRoutes(ctx context.Context, a action, routes []route) error {
+	waves := o.divideBySequence(routes)
 	if a.processMethod == stopAction.processMethod {
 		slices.Reverse(routes)
+		waves = o.divideRoutes(ctx, routes)
 	}
-	var batch []route
-	for i, r := range routes {
-		switch {
-		case r.rejection == "":
-			batch = append(batch, r)
-		case r.isOptional && !a.precedesStart:
-			o.notef("%s: skipped (%s)", r.name, r.rejection)
-		default:
-			o.reject(a, r)
-		}
-		if i+1 < len(routes) && o.sequenceOf(routes[i+1]) == o.sequenceOf(r) {
-			continue
+	for _, wave := range waves {
+		var batch []route
+		for _, r := range wave {
+			switch {
+			case r.rejection == "":
+				batch = append(batch, r)
+			case r.isOptional && !a.precedesStart:
+				o.notef("%s: skipped (%s)", r.name, r.rejection)
+			default:
+				o.reject(a, r)
+			}
 		}
 		if err := o.actInParallel(ctx, a, batch); err != nil {
 			return err
 		}
-		batch = nil
 	}
 	return nil
+}
+
+// divideBySequence divides sorted routes into levels of equal sequence numbers.
+func (o *operation) divideBySequence(routes []route) (levels [][]route) {
+	for i, r := range routes {
+		if i == 0 || o.sequenceOf(routes[i-1]) != o.sequenceOf(r) {
+			levels = append(levels, nil)
+		}
+		levels[len(levels)-1] = append(levels[len(levels)-1], r)
+	}
+	return levels
 }
 
 // actInParallel performs an action on all routes concurrently, and reports the results in order.

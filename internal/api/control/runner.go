@@ -8,7 +8,9 @@ import (
 	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -23,6 +25,9 @@ type Runner struct {
 	BeginRestart func(context.Context) (_ context.Context, done func())
 	// FindWaitingStart is Supervisor.FindWaitingStart of the local node. It may be nil. See blockedstarts.go.
 	FindWaitingStart func(process.Namespec) (blockedBy string, wait func(context.Context) error)
+	// ListUses returns the dependencies between the runs on all nodes, and the nick of the server. If it is nil, only the
+	// server's own methods order the stops. See stoporder.go.
+	ListUses func() (uses []dependency.Use, server string)
 	// Observe receives the events, one at a time. If it returns an error, the operation skips the remaining names.
 	Observe func(ops.Event) error
 	// MayStart reports whether the restart of a group on one node starts a process again. It serves a front end whose
@@ -32,12 +37,14 @@ type Runner struct {
 	KeepsOthers bool
 	// ExtraArgs has the extra arguments with which a restart starts a named process. They need a cluster.
 	ExtraArgs string
+	// NamesApplications says that each name is that of an application with rules, even if a process has the same name.
+	NamesApplications bool
+	// Strategy is the name of a starting strategy. If it is set, the restart of a start sequence chooses the nodes anew.
+	Strategy string
 	// HasLocalNames applies [Programs.WithoutLocalNames] to the names of a request.
 	HasLocalNames bool
-	// ListsLastingStops makes "stop all" list the jobs and replicas that will stay stopped after a reboot.
-	ListsLastingStops bool
-	// WarnsOfUnsaved makes an operation end with a warning for each node that could not write a start or stop to disk.
-	WarnsOfUnsaved bool
+	// FailsIfUnsaved makes an operation fail, after its last step, if no node could write a start or stop to disk.
+	FailsIfUnsaved bool
 }
 
 // Complete is like Run, but continues if the client disconnects, and collects the events. It returns an error only if
@@ -76,23 +83,24 @@ func (r Runner) Complete(ctx context.Context, verb ops.Verb, request ops.Request
 // Run carries out a request. The failure of a process is an event, and not an error. args follow the name of the
 // process in each call, as the signal of [ops.Signal] does.
 func (r Runner) Run(ctx context.Context, verb ops.Verb, request ops.Request, args ...any) error {
-	if !r.WarnsOfUnsaved {
+	if !r.FailsIfUnsaved {
 		return r.run(ctx, verb, request, args)
 	}
 	var requests RequestLog
 	recorder := r
 	recorder.Call = requests.Wrap(r.Call)
 	err := recorder.run(ctx, verb, request, args)
-	for _, sentence := range requests.DescribeUnsaved(ctx, r.Call) {
-		warning := ops.Event{Kind: ops.EventWarning, Verb: verb, Status: rpc.Success, Text: "warning: " + sentence}
-		err = cmp.Or(err, r.observe(warning))
+	for _, failure := range requests.FindUnsaved(ctx, r.Call) {
+		failure.Verb = verb
+		err = cmp.Or(err, r.observe(failure))
 	}
 	return err
 }
 
 func (r Runner) run(ctx context.Context, verb ops.Verb, request ops.Request, args []any) error {
+	ctx = carrier.With(ctx, carrier.Stamped(carrier.Command(ctx)))
 	elections := &ElectionWaiter{}
-	r.Call = elections.wrap(r.Call)
+	r.Call = elections.Wrap(r.Call)
 	// The locations are read once for all nodes, before any node stops a process.
 	locations, err := Locate(ctx, r.Call)
 	if err != nil {
@@ -112,7 +120,11 @@ func (r Runner) run(ctx context.Context, verb ops.Verb, request ops.Request, arg
 		operations = append(operations, o)
 	}
 	if len(nodes) > 1 && !request.IsRolling {
-		return r.runSideBySide(ctx, verb, operations, args)
+		var errs []error
+		for _, wave := range r.divideOperations(ctx, verb, operations) {
+			errs = append(errs, r.runSideBySide(ctx, verb, wave, args))
+		}
+		return errors.Join(errs...)
 	}
 	for _, o := range operations {
 		if err := o.run(ctx, verb, args); err != nil || o.hasFailed {
@@ -158,5 +170,6 @@ func (r Runner) CheckStart(ctx context.Context, locations Locations, name, node 
 	o.elections = &ElectionWaiter{}
 	o.awaitLocations(ctx, ops.Start, []string{name})
 	o.confirmLocations(ctx, []string{name})
+	o.awaitSilentNodes(ctx, []string{name})
 	return o.routeOf(startAction, name).rejection
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -32,6 +33,9 @@ func (o *operation) followsSequence(a action, word string) bool {
 
 // actInSequence is like actOnRoutes for a group that satisfies followsSequence.
 func (o *operation) actInSequence(ctx context.Context, a action, word string, routes []route) error {
+	if a.startsProcess && !a.followsStop && !o.isOnOneNode() {
+		routes = o.joinRunningSteps(routes)
+	}
 	others := slices.DeleteFunc(slices.Clone(routes), o.isOrderedByCluster)
 	if a.followsStop && o.restarted != nil {
 		o.reportSequence(a, routes, o.restarted)
@@ -56,6 +60,61 @@ func (o *operation) actInSequence(ctx context.Context, a action, word string, ro
 	return cmp.Or(err, o.actOnRoutes(ctx, a, others))
 }
 
+// splitSequence returns the names that start in one sequence with the first name, and the other names. The first result
+// is nil unless the user has named several processes of that start sequence.
+func (o *operation) splitSequence(a action, names []string) (members, others []string) {
+	first, _ := o.locations.Find(names[0])
+	isMember := func(name string) bool {
+		l, _ := o.locations.Find(name)
+		isOrdered := l.IsSequenced && l.StartSequence > 0 && !l.IsJob && o.obeysRules(a, l)
+		return isOrdered && l.Group == first.Group && !slices.Contains(o.denied, name)
+	}
+	if !isMember(names[0]) {
+		return nil, names
+	}
+	for _, name := range names {
+		switch short := process.ParseNamespec(name).String(); {
+		case !isMember(name):
+			others = append(others, name)
+		case !slices.Contains(members, short):
+			members = append(members, short)
+		}
+	}
+	if len(members) < 2 {
+		return nil, names
+	}
+	return members, others
+}
+
+// startMembers starts the members that splitSequence has found. Unlike the start of a group, it reports those that are
+// running already.
+func (o *operation) startMembers(ctx context.Context, a action, members []string) error {
+	var routes []route
+	for _, name := range members {
+		if l := o.locations[name]; a.followsStop || l.IsStep || len(l.Running) == 0 {
+			routes = append(routes, o.routeOf(a, name))
+		} else if err := o.actOnOne(ctx, a, name); err != nil {
+			return err
+		}
+	}
+	slices.SortStableFunc(routes, func(x, y route) int { return cmp.Compare(o.sequenceOf(x), o.sequenceOf(y)) })
+	return o.actInSequence(ctx, a, members[0], routes)
+}
+
+// joinRunningSteps returns the routes of a start in which the steps that run on another node are not skipped, so that the
+// start succeeds or fails with those runs. The rules choose where such a step runs again if its node is lost.
+func (o *operation) joinRunningSteps(routes []route) []route {
+	routes = slices.Clone(routes)
+	for i, r := range routes {
+		l, _ := o.locations.Find(r.name)
+		runsElsewhere := len(l.Running) == 1 && l.Running[0] != l.Node
+		if l.IsStep && l.StepScope != ops.HostScope && runsElsewhere && (r.rejection == "" || r.isOptional) {
+			routes[i] = route{name: r.name, viaMaster: true}
+		}
+	}
+	return routes
+}
+
 func (o *operation) isOrderedByCluster(r route) bool {
 	_, isManaged := o.locations.Find(r.name)
 	return isManaged && r.rejection == "" && !o.isUnnamedJob(r.name)
@@ -66,8 +125,9 @@ func (o *operation) isOrderedByCluster(r route) bool {
 // upgraded or lost.
 func (o *operation) requestSequence(ctx context.Context, a action, word string, routes []route) ([]ops.Event, error) {
 	// As in Supervisor, "group:*" on a node selects its finished steps too.
-	skipsFinishedSteps := o.request.UsesMaster || o.isInNamedApplication(word)
+	skipsFinishedSteps := IsSelection(word) && (o.request.UsesMaster || o.isInNamedApplication(word))
 	request := ops.SequenceRequest{Verb: a.verb, Completes: a.startsProcess && !a.followsStop && skipsFinishedSteps}
+	request.Strategy = o.runner.Strategy
 	if a.precedesStart && len(o.request.Names) == 1 && !o.replicas.Has(word) {
 		_, starting := restartActions()
 		starts, err := o.planRoutes(ctx, starting, word)
@@ -80,7 +140,8 @@ func (o *operation) requestSequence(ctx context.Context, a action, word string, 
 	for _, r := range routes {
 		l, _ := o.locations.Find(r.name)
 		node := cmp.Or(r.node, l.Node)
-		if r.viaMaster || a.verb == ops.Stop && !a.precedesStart {
+		isPlacedAnew := request.Strategy != "" && request.Verb != ops.Stop
+		if r.viaMaster || isPlacedAnew || a.verb == ops.Stop && !a.precedesStart {
 			node = ""
 		}
 		isNeedlessStop := request.Verb == ops.Stop && a.precedesStart && !slices.Contains(l.Running, node)

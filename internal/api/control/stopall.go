@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"sync"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // "stop all" can stop replicas that are missing from the node's process list, which this file calls unlisted. It pauses
@@ -19,7 +21,7 @@ func (o *operation) startAllByRoutes(ctx context.Context, a action, routes []rou
 	var replicasErr error
 	// Both kinds start side by side, because either may wait for the other.
 	var request sync.WaitGroup
-	request.Go(func() { results, replicasErr = o.startUnlisted(ctx, routes) })
+	request.Go(func() { results, replicasErr = o.startUnlisted(ctx, a, routes) })
 	err := o.actOnRoutes(ctx, a, routes)
 	request.Wait()
 	return cmp.Or(o.reportReplicas(startAction, []string{"all"}, results, replicasErr), err)
@@ -27,7 +29,7 @@ func (o *operation) startAllByRoutes(ctx context.Context, a action, routes []rou
 
 // startUnlisted starts the replicas that "stop all" on the node of the operation has stopped, unless the routes or
 // o.replicas cover them. For a job, it only resumes the schedule. It reports nothing.
-func (o *operation) startUnlisted(ctx context.Context, routes []route) ([]replicaResult, error) {
+func (o *operation) startUnlisted(ctx context.Context, a action, routes []route) ([]replicaResult, error) {
 	// The replicas are read again, because the first half of a restart may have paused a job.
 	programs, err := FetchPrograms(ctx, o.runner.Call, o.node, nil)
 	if err != nil {
@@ -41,8 +43,44 @@ func (o *operation) startUnlisted(ctx context.Context, routes []route) ([]replic
 	for _, r := range listed {
 		isCovered[r.Namespec()] = true
 	}
-	unlisted := programs.Matching(func(r Replica) bool { return r.IsStoppedByAll && !isCovered[r.Namespec()] })
+	unlisted := programs.Matching(func(r Replica) bool {
+		// The first half of a restart reports such a job as stopped, although it does not pause it.
+		seemsPaused := a.followsStop && r.Program.IsJob && !r.Program.IsOnAllNodes && !r.IsStoppedByUser &&
+			slices.Contains(r.Program.Nodes, r.Program.Server)
+		return (r.IsStoppedByAll || seemsPaused) && !isCovered[r.Namespec()] && !r.isTask() &&
+			!slices.Contains(o.stoppedMeanwhile, r.Namespec())
+	})
 	return o.actOnReplicas(ctx, startAction, o.node, []string{"all"}, unlisted)
+}
+
+// skipReplicasStoppedMeanwhile keeps the second half of "restart all" from undoing a later stop of a replica. The
+// scheduler would take that half for a new command.
+func (o *operation) skipReplicasStoppedMeanwhile(ctx context.Context) {
+	if len(o.replicas) == 0 {
+		return
+	}
+	isCovered := func(r Replica) bool { return r.IsLocal() || !r.Program.IsOnAllNodes }
+	wasWanted := o.replicas.Matching(func(r Replica) bool { return isCovered(r) && !r.IsStoppedByUser })
+	// After an error, the start meets the same error and reports it.
+	programs, _ := FetchPrograms(ctx, o.runner.Call, o.node, nil)
+	for _, r := range programs.Matching(func(r Replica) bool { return isCovered(r) && r.IsStoppedByUser }) {
+		name := r.Namespec()
+		i := slices.IndexFunc(wasWanted, func(before Replica) bool { return before.Namespec() == name })
+		// On another node, the first half is an ordinary "stop all", which pauses the unlisted jobs itself.
+		if i < 0 || o.node != "" && r.IsStoppedByAll && !wasWanted[i].IsLocal() {
+			continue
+		}
+		isOwnStop := slices.ContainsFunc(o.stoppedEarly, func(t stopTarget) bool { return t.name == name })
+		if isOwnStop && !r.IsStoppedByAll {
+			continue
+		}
+		o.stoppedMeanwhile = append(o.stoppedMeanwhile, name)
+		if wasWanted[i].IsLocal() {
+			text := ops.WithHint(rpc.NewFault(rpc.AbnormalTermination, name).Text,
+				"another request stopped the process during the restart")
+			o.report(startAction, name, rpc.AbnormalTermination, text)
+		}
+	}
 }
 
 // resumeUnlistedJobs resumes the schedules of the unlisted jobs that "stop all" has paused. It is the last step of a
@@ -51,29 +89,4 @@ func (o *operation) resumeUnlistedJobs(ctx context.Context) error {
 	jobs := o.replicas.Matching(func(r Replica) bool { return r.IsStoppedByAll && r.Program.IsJob && !r.IsLocal() })
 	results, err := o.actOnReplicas(ctx, startAction, o.node, []string{"all"}, jobs)
 	return o.reportReplicas(startAction, []string{"all"}, results, err)
-}
-
-// adviseOnLastingStops tells the user which jobs and replicas "stop all" has stopped. Unlike other programs, they stay
-// stopped when the daemon restarts. It ignores errors, because the stop has already succeeded.
-func (o *operation) adviseOnLastingStops(ctx context.Context) {
-	var jobs []struct {
-		ProcessName
-		IsStoppedByAll bool `xmlrpc:"stopped_by_all"`
-	}
-	_ = o.call(ctx, "ops.getJobs", &jobs)
-	programs, _ := FetchPrograms(ctx, o.runner.Call, o.node, nil)
-	var names []string
-	for _, job := range jobs {
-		if job.IsStoppedByAll {
-			names = append(names, job.Namespec())
-		}
-	}
-	for _, r := range programs.Matching(func(r Replica) bool { return r.IsStoppedByAll }) {
-		names = append(names, r.Namespec())
-	}
-	if len(names) > 0 {
-		slices.Sort(names)
-		o.advisef("these jobs and replicas stay stopped even after a reboot, until you start them or run start all "+
-			"on this node: %s", strings.Join(slices.Compact(names), ", "))
-	}
 }

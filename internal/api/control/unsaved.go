@@ -1,60 +1,70 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/lib/transit"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// A RequestLog records the starts and stops that a command has sent to each node. When the command ends, the log asks
-// only those nodes whether they have written the requests to disk. The zero value is ready to use, and is safe for
-// concurrent use.
+// A RequestLog records the lasting changes that a command has asked of each node. When the command ends, the log asks
+// those nodes whether the changes are on disk. The zero value is ready to use, and is safe for concurrent use.
 type RequestLog struct {
 	mu sync.Mutex
-	// byNode has the processes and whole groups that each node was asked to start or stop. The key "" stands for
-	// the node to which the client is connected.
-	byNode map[string]map[process.Namespec]bool
+	// byNode has the targets by the nick of their node, or by EveryNode. The key "" stands for the server.
+	byNode map[string][]ops.Change
 }
 
-// allProcesses stands for the target of a request that names neither a process nor a group.
-var allProcesses = process.Namespec{}
+// EveryNode stands for the node of a request that the cluster may pass on to any node.
+const EveryNode = "all"
 
-// findTargets returns what a call starts or stops. It returns nil for other methods, and for those of replicas, which
-// report by themselves whether their change is stored.
-func findTargets(method string, args []any) []process.Namespec {
+// findTargets returns the changes that a call may make, and whether it may make them on any node. A change of processes
+// without a name stands for all processes. The ops methods for replicas are omitted, because they fail by themselves.
+func findTargets(method string, args []any) (targets []ops.Change, isClusterWide bool) {
 	text := func(i int) (s string) {
 		if i < len(args) {
 			s, _ = args[i].(string)
 		}
 		return s
 	}
+	processes := func(names ...string) (changes []ops.Change) {
+		for _, name := range names {
+			changes = append(changes, ops.Change{Kind: ops.ChangeOfProcess, Name: name})
+		}
+		return changes
+	}
 	switch method {
-	case "supervisor.startProcess", "supervisor.stopProcess", "supvisors.start_args", "supvisors.stop_process",
-		"ops.resumeJob":
-		return []process.Namespec{process.ParseNamespec(text(0))}
-	case "supvisors.start_process", "supvisors.restart_process":
-		return []process.Namespec{process.ParseNamespec(text(1))}
-	case "supervisor.startProcessGroup", "supervisor.stopProcessGroup", "supvisors.stop_application":
-		return []process.Namespec{{Group: text(0)}}
-	case "supvisors.start_application", "supvisors.restart_application":
-		return []process.Namespec{{Group: text(1)}}
+	case "supervisor.startProcess", "supervisor.stopProcess", "supvisors.start_args":
+		return processes(text(0)), false
+	case "ops.resumeJob":
+		return processes(text(0)), len(args) > 1 && args[1] == true
+	case "supervisor.startProcessGroup", "supervisor.stopProcessGroup":
+		return processes(text(0) + ":*"), false
 	case "supervisor.startAllProcesses", "supervisor.stopAllProcesses", "supvisors.start_any_process":
-		return []process.Namespec{allProcesses}
+		return processes(""), false
+	case "supvisors.stop_process":
+		return processes(text(0)), true
+	case "supvisors.start_process", "supvisors.restart_process":
+		return processes(text(1)), true
+	case "supvisors.stop_application":
+		return processes(text(0) + ":*"), true
+	case "supvisors.start_application", "supvisors.restart_application":
+		return processes(text(1) + ":*"), true
+	case "supvisors.enable", "supvisors.disable", "supvisors.update_numprocs":
+		return []ops.Change{{Kind: ops.ChangeOfProgram, Name: text(0)}}, false
 	case ops.SequenceMethod:
 		request, _ := args[0].(ops.SequenceRequest)
-		var targets []process.Namespec
-		for _, name := range request.Names {
-			targets = append(targets, process.ParseNamespec(name))
-		}
-		return targets
+		return processes(request.Names...), false
 	}
-	return nil
+	return nil, false
 }
 
 // Record notes a call that has ended with err. It ignores a call that the node has not answered or has forbidden.
@@ -63,17 +73,24 @@ func (l *RequestLog) Record(node, method string, args []any, err error) {
 	if err != nil && (!isFault || fault.Code == rpc.Forbidden) {
 		return
 	}
+	targets, isClusterWide := findTargets(method, args)
+	l.Add(node, targets...)
+	if isClusterWide {
+		l.Add(EveryNode, targets...)
+	}
+}
+
+// Add notes changes that a command has asked of a node. A change of processes without a name stands for all processes.
+func (l *RequestLog) Add(node string, targets ...ops.Change) {
+	if len(targets) == 0 {
+		return
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, target := range findTargets(method, args) {
-		if l.byNode == nil {
-			l.byNode = map[string]map[process.Namespec]bool{}
-		}
-		if l.byNode[node] == nil {
-			l.byNode[node] = map[process.Namespec]bool{}
-		}
-		l.byNode[node][target] = true
+	if l.byNode == nil {
+		l.byNode = map[string][]ops.Change{}
 	}
+	l.byNode[node] = append(l.byNode[node], targets...)
 }
 
 // Wrap returns a function that makes a call, and records it.
@@ -85,37 +102,71 @@ func (l *RequestLog) Wrap(call CallFunc) CallFunc {
 	}
 }
 
-// DescribeUnsaved returns a warning for each node that could not write a recorded request to disk. It omits a node that
-// does not respond or runs an earlier release. It must not be called concurrently with Record.
-func (l *RequestLog) DescribeUnsaved(ctx context.Context, call CallFunc) (sentences []string) {
-	if len(l.byNode) == 0 {
-		return nil
-	}
-	ctx, cancel := transit.WithTimeout(ctx, ops.SurveyTimeout)
-	defer cancel()
+// FindUnsaved returns a failed event for each node that has a recorded change only in memory, unless another node has
+// stored that change. It omits a node that does not respond, and Supervisor, which lacks the method. It must not be
+// called concurrently with Record or Add.
+func (l *RequestLog) FindUnsaved(ctx context.Context, call CallFunc) (failures []ops.Event) {
 	var queries sync.WaitGroup
-	var mu sync.Mutex // mu guards sentences.
+	var mu sync.Mutex // mu guards namesByNode.
+	namesByNode := map[string][]string{}
 	for node, targets := range l.byNode {
 		queries.Go(func() {
-			var unsaved ops.Unsaved
-			if call(ctx, node, ops.UnsavedMethod, &unsaved) != nil {
-				return
-			}
-			unsaved.Names = slices.DeleteFunc(unsaved.Names, func(name string) bool { return !isTarget(targets, name) })
-			if len(unsaved.Names) > 0 {
+			for _, unsaved := range fetchUnsaved(ctx, call, node) {
+				changes := unsaved.Changes
+				if len(changes) == 0 {
+					changes = listChangesOf07(ctx, call, unsaved)
+				}
 				mu.Lock()
-				defer mu.Unlock()
-				sentences = append(sentences, unsaved.Warning())
+				for _, change := range changes {
+					if slices.ContainsFunc(targets, func(target ops.Change) bool { return covers(target, change) }) {
+						namesByNode[unsaved.Node] = append(namesByNode[unsaved.Node], change.Name)
+					}
+				}
+				mu.Unlock()
 			}
 		})
 	}
 	queries.Wait()
-	slices.Sort(sentences)
-	return slices.Compact(sentences) // A command may have called the server by its name too.
+	for _, node := range slices.Sorted(maps.Keys(namesByNode)) {
+		names := slices.Compact(slices.Sorted(slices.Values(namesByNode[node])))
+		failures = append(failures, ops.Event{
+			Kind:   ops.EventResult,
+			Name:   strings.Join(names, ", "),
+			Status: ops.StatusIncomplete,
+			Text:   ops.DescribeUnsaved(node),
+		})
+	}
+	return failures
 }
 
-// isTarget reports whether targets includes the named process or group: by its name, by its group, or as allProcesses.
-func isTarget(targets map[process.Namespec]bool, name string) bool {
-	spec := process.ParseNamespec(name)
-	return targets[spec] || targets[process.Namespec{Group: spec.Group}] || targets[allProcesses]
+// fetchUnsaved returns the responses of a node, or of all nodes, to ops.unsaved.
+func fetchUnsaved(ctx context.Context, call CallFunc, node string) (list []ops.Unsaved) {
+	ctx, cancel := transit.WithTimeout(ctx, 2*ops.SurveyTimeout)
+	defer cancel()
+	if node != EveryNode {
+		var unsaved ops.Unsaved
+		if call(ctx, node, ops.UnsavedMethod, &unsaved) != nil {
+			return nil
+		}
+		return []ops.Unsaved{unsaved}
+	}
+	var responses []struct {
+		Value ops.Unsaved `xmlrpc:"value"`
+	}
+	_ = call(ctx, "", "ops.on", &responses, EveryNode, ops.UnsavedMethod, []any{}, int(ops.SurveyTimeout/time.Second))
+	for _, response := range responses {
+		list = append(list, response.Value)
+	}
+	return list
+}
+
+// covers reports whether a request for target may have made a change.
+func covers(target, change ops.Change) bool {
+	switch {
+	case target.Kind != change.Kind:
+		return false
+	case target.Kind == ops.ChangeOfProgram: // A request may omit the app of a program.
+		return target.Name == change.Name || strings.HasSuffix(change.Name, ":"+target.Name)
+	}
+	return Selects(cmp.Or(Literal(target.Name), "all"), change.Name)
 }

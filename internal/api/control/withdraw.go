@@ -5,28 +5,41 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// withdrawStarts sends a stop to the cluster for the named processes that it would otherwise start later. Supervisor's
-// methods would record no stop for them. It must precede the other stops, because the end of a step lets the next
-// process start. The word "all" selects no such process, because it means those that run on one node.
-func (o *operation) withdrawStarts(ctx context.Context, words []string) error {
-	var names []string
+// withScopeOfStop returns the context for the calls of a stop. The stop is meant for every copy of a process, unless the
+// user has chosen nodes or "all".
+func (o *operation) withScopeOfStop(ctx context.Context, words []string) context.Context {
+	cmd := carrier.Command(ctx)
+	cmd.IsForEveryCopy = !o.isOnOneNode() && !slices.Contains(words, "all")
+	return carrier.With(ctx, cmd)
+}
+
+// withdrawStarts sends a stop to the cluster for the named processes whose stop Supervisor's methods would not record.
+// It must precede the other stops, because the end of a step lets the next process start. The word "all" selects no such
+// process, because it means those that run on one node.
+func (o *operation) withdrawStarts(ctx context.Context, words []string) (err error) {
+	var names, local []string
+	listLocal := sync.OnceValue(func() []string {
+		local, err = localNames(ctx, o.runner.Call, o.node)
+		return local
+	})
+	isLocal := func(name string) bool { return slices.Contains(listLocal(), name) }
 	for _, word := range words {
-		names = append(names, o.selectWithdrawals(word)...)
+		names = append(names, o.selectWithdrawals(word, isLocal)...)
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if len(names) > 0 && o.isOnOneNode() {
-		local, err := localNames(ctx, o.runner.Call, o.node)
-		if err != nil {
-			return err
-		}
-		names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(local, name) })
+	if o.isOnOneNode() {
+		names = slices.DeleteFunc(names, func(name string) bool { return !isLocal(name) })
+	}
+	if err != nil {
+		return err
 	}
 	byGroup := map[string][]string{}
 	for _, name := range names {
@@ -43,60 +56,37 @@ func (o *operation) withdrawStarts(ctx context.Context, words []string) error {
 	return nil
 }
 
-// selectWithdrawals returns the processes of one word whose stop has to go to the cluster.
-func (o *operation) selectWithdrawals(word string) []string {
+// selectWithdrawals returns the processes of one word whose stop has to go to the cluster. isLocal reports whether the
+// node of the operation has a process.
+func (o *operation) selectWithdrawals(word string, isLocal func(name string) bool) []string {
 	if word == "all" {
 		return nil
 	}
-	mayBeUpdate := o.mayBeginUpdate(word)
+	names := o.locations.selectedBy(word)
 	// The stop of a whole application reaches the cluster anyway.
 	isRecordedLater := IsSelection(word) && o.followsSequence(stopAction, word)
+	// A node records the stop of its group by itself, in such a way that an update can undo it. That is not enough if the
+	// cluster is about to start a member.
+	willStart := func(name string) bool { return o.locations[name].IsPending || o.locations[name].IsInterrupted }
+	isLeftToNode := IsSelection(word) && !o.isInNamedApplication(word) && !slices.ContainsFunc(names, willStart)
 	needsWithdrawal := func(name string) bool {
 		l := o.locations[name]
 		switch {
 		case l.awaitsStart():
 			return true
-		case mayBeUpdate, isRecordedLater, o.routeOf(stopAction, name).rejection != "":
+		case isRecordedLater, o.routeOf(stopAction, name).rejection != "":
 			return false
 		case len(l.Running) == 0:
-			return l.IsDesired
+			// A second stop may be meant for more copies than the first, or last longer.
+			isCovered := l.IsDesired || l.IsStoppedByUser && l.IsRuled
+			return isCovered && !(isLeftToNode && isLocal(name))
 		}
 		// The cluster stops every copy, so the command must not be meant for only one node or one copy.
 		isInReach := !o.isOnOneNode() || l.Running[0] == cmp.Or(o.node, l.Node)
-		return l.IsInterrupted && len(l.Running) == 1 && isInReach
+		isOnSilentNode := l.IsRuled && slices.Contains(o.silentNodes, l.Running[0])
+		return (l.IsInterrupted || isOnSilentNode) && len(l.Running) == 1 && isInReach
 	}
-	return slices.DeleteFunc(o.locations.selectedBy(word), func(name string) bool { return !needsWithdrawal(name) })
-}
-
-// mayBeginUpdate reports whether a word names a group that a user may be stopping only in order to update it, as
-// Supervisor's client does. A program that had failed must start after that update. The result is false if the
-// cluster was about to start a process of the group, because that stop must be recorded.
-func (o *operation) mayBeginUpdate(word string) bool {
-	willStart := func(name string) bool { return o.locations[name].IsPending || o.locations[name].IsInterrupted }
-	isGroup := word != "all" && IsSelection(word) && !o.isInNamedApplication(word)
-	return isGroup && !slices.ContainsFunc(o.locations.selectedBy(word), willStart)
-}
-
-// warnOfUnrecordedStops warns of the processes that should run, but were already down. The stop of "group:*" records no
-// stop for them, because it may be the first half of an update.
-func (o *operation) warnOfUnrecordedStops(words []string) {
-	if o.isOnOneNode() {
-		return
-	}
-	var names []string
-	for _, word := range words {
-		if o.mayBeginUpdate(word) {
-			names = append(names, o.locations.selectedBy(word)...)
-		}
-	}
-	names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool {
-		l := o.locations[name]
-		return len(l.Running) > 0 || !l.IsDesired || o.hasWithdrawn(name)
-	})
-	if len(names) > 0 {
-		o.warnf("the stop has skipped processes that were already down, so the cluster may start them again after an "+
-			"update or a reboot; to keep them down, run: supervisorctl stop %s", strings.Join(names, " "))
-	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !needsWithdrawal(name) })
 }
 
 // withdrawInGroup withdraws the starts of processes of one application, and adds the results to o.withdrawals.

@@ -15,7 +15,9 @@ func TestSelectWithdrawals(t *testing.T) {
 		word   string
 		where  Location
 		chosen string // chosen is the value of --nodes.
-		want   bool
+		// isRemote is true if the node of the operation does not have the process.
+		isRemote bool
+		want     bool
 	}{
 		{name: "a pending start", word: "shop:db", where: Location{IsPending: true}, want: true},
 		{name: "a lost host", word: "shop:db", where: lost, want: true},
@@ -24,6 +26,9 @@ func TestSelectWithdrawals(t *testing.T) {
 		{name: "another name", word: "shop:web", where: lost},
 		{name: "a failure", word: "shop:db", where: failed, want: true},
 		{name: "a failure before an update of the group", word: "shop:*", where: failed},
+		{name: "a failure in a group that the node lacks", word: "shop:*", where: failed, isRemote: true, want: true},
+		{name: "a second stop", word: "shop:db", where: Location{IsStoppedByUser: true, IsRuled: true}, want: true},
+		{name: "a silent node", word: "shop:db", where: Location{IsRuled: true, Running: []string{"n4"}}, want: true},
 		{name: "a process that should not run", word: "shop:db"},
 		{name: "a running process", word: "shop:db", where: Location{IsDesired: true, Running: n2}},
 		{name: "a restart", word: "shop:db", where: restarting, want: true},
@@ -34,8 +39,9 @@ func TestSelectWithdrawals(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.where.Group, tt.where.Name, tt.where.Node = "shop", "db", "n1"
-			o := &operation{node: tt.chosen, locations: Locations{"shop:db": tt.where}}
-			if got := o.selectWithdrawals(tt.word); slices.Contains(got, "shop:db") != tt.want {
+			o := &operation{node: tt.chosen, locations: Locations{"shop:db": tt.where}, silentNodes: []string{"n4"}}
+			isLocal := func(string) bool { return !tt.isRemote }
+			if got := o.selectWithdrawals(tt.word, isLocal); slices.Contains(got, "shop:db") != tt.want {
 				t.Errorf("got %q, want a withdrawal: %v", got, tt.want)
 			}
 		})

@@ -52,7 +52,7 @@ func AsOutOfReach(p Problem, v *cluster.View, absent []string) Problem {
 		}
 		cause := v.Self.Nick + " has no contact with " + abbreviateNames(absent)
 		p.Summary = formatHeadline(p.Name+" "+condition, count, cause)
-		p.Problem = fmt.Sprintf("it %s, because %s", condition, cause)
+		p.Replica, p.Problem = "", fmt.Sprintf("it %s, because %s", condition, cause)
 		p.Impact = "it may be down, or run on a node that " + v.Self.Nick + " cannot reach"
 		p.Hint = "find out whether those nodes are down, or whether only the link of " + v.Self.Nick + " is cut"
 		p.Command = "supervisorctl nodes"

@@ -7,7 +7,7 @@ import (
 )
 
 // Exposure is a security weakness in the configuration that admits more clients than its author probably
-// expects.
+// expects, or that makes the node refuse clients.
 type Exposure struct {
 	Severity Severity
 	// Section is the section of the configuration that needs the change.
@@ -21,23 +21,32 @@ type Exposure struct {
 // from loaded, the configuration that was read last. lacksSecret is true if the node belongs to a cluster that
 // has neither a secret nor certificates.
 func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (found []Exposure) {
+	if loaded.ProxyLogin != nil && loaded.ProxyLogin.Secret == "" {
+		found = append(found, Exposure{
+			Severity: Error,
+			Section:  "proxy_login",
+			Problem:  "single sign-on is off, because [proxy_login] has no secret_file",
+			Hint: "write the output of openssl rand -hex 32 into a file, name the file in secret_file, " +
+				"let the proxy send its content in the header Proxy-Secret, and run supervisorctl reread",
+		})
+	}
 	hasUsers := loaded.HasUsersAt(node)
 	if lacksSecret && (hasUsers || running.HasTokensOnlyPort()) {
 		logins := "users"
 		if !hasUsers {
 			logins = "tokens_only"
 		}
-		return []Exposure{{
+		return append(found, Exposure{
 			Severity: Error,
 			Section:  "rpcinterface:supvisors",
 			Problem: "this node has " + logins + ", but the cluster has no secret, so any host can pose as a node. " +
 				"Programs keep running, but the node refuses commands, logs, tokens and roll-outs from other nodes",
 			Hint: "set the same cluster_secret in [rpcinterface:supvisors] on all nodes, stop all of them, and then start them. " +
 				"Restarting one after the other would run managed programs twice",
-		}}
+		})
 	}
 	if hasUsers {
-		return nil
+		return found
 	}
 	var commands []string
 	if running.Supervisord.Fleet {

@@ -82,7 +82,7 @@ func JudgeApp(programs []*cluster.ProgramView, problems []Problem) AppHealth {
 		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0
 		for _, r := range p.Replicas {
 			shouldRun = shouldRun || !r.IsStopped
-			isDegraded = isDegraded || r.IsSpared || r.HasMissedRestart || r.Gate().FailsVisitors()
+			isDegraded = isDegraded || ExplainReplicaFault(r) != ""
 		}
 	}
 	switch {
@@ -94,6 +94,21 @@ func JudgeApp(programs []*cluster.ProgramView, problems []Problem) AppHealth {
 		return AppStopped
 	}
 	return AppOK
+}
+
+// ExplainReplicaFault returns a clause that says why a replica degrades its app even while it runs, or "".
+func ExplainReplicaFault(r cluster.ReplicaView) string {
+	switch {
+	case r.IsUnhealthy() && !r.IsSpare:
+		return "it is unhealthy: " + r.Info.Unhealthy
+	case r.IsSpared:
+		return cluster.SparedReason
+	case r.HasMissedRestart:
+		return cluster.MissedRestartReason
+	case r.Gate().FailsVisitors():
+		return "it fails its visitors: " + r.Gate().Reason
+	}
+	return ""
 }
 
 // isDown reports whether none of an app's main programs serves. Among the programs that should run, these are the ones

@@ -27,22 +27,46 @@ func JudgeManaged(processes []*cluster.ProcessView, problems []Problem) AppHealt
 	return AppStopped
 }
 
-// judgeUnmanaged is like [JudgeManaged] for processes without a desired state. It expects a process to run if its
-// node has started it, or if the process has failed and problems contains an error.
-func judgeUnmanaged(processes []*cluster.ProcessView, problems []Problem) AppHealth {
-	has := func(test func(*cluster.ProcessView) bool) bool { return slices.ContainsFunc(processes, test) }
-	hasError := slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == Error })
-	isLacking := func(p *cluster.ProcessView) bool {
-		shouldRun := p.State.IsRunning() || hasError && Failed(p.Shown, p.Expected)
-		return shouldRun && !p.RunsOnSchedule() && !isServing(p)
-	}
-	isActive := func(p *cluster.ProcessView) bool { return len(p.Running) > 0 || NextRunOf(p) != 0 }
+// JudgeCopy returns the health of a process on one node, for a program that each node starts itself. Such a process has
+// no desired state, so it should run if its node has started it, and no user has stopped it. The runs of a job or of a
+// manual task do not count. The result is ok, down or stopped.
+func JudgeCopy(info *cluster.ProcessInfo) AppHealth {
 	switch {
-	case has(isLacking) && !has(isServing):
+	case info.IsJobOrTask() && (info.State.IsRunning() || info.NextRun != 0):
+		return AppOK
+	case info.IsJobOrTask():
+		return AppStopped
+	case info.State == process.Running && info.Unhealthy == "":
+		return AppOK
+	case info.State.IsRunning(), info.WillRestart, Failed(info.State, info.Expected) && !info.IsStoppedAfterFailure:
 		return AppDown
-	case has(isLacking), hasError:
+	}
+	return AppStopped
+}
+
+// judgeUnmanaged is like [JudgeManaged] for processes that each node starts itself. It combines [JudgeCopy] for all
+// their copies. A copy that has ended with its node counts only if no other node runs the process, and problems
+// contains an error.
+func judgeUnmanaged(processes []*cluster.ProcessView, problems []Problem) AppHealth {
+	hasError := slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == Error })
+	var isLacking, isActive, serves bool
+	for _, p := range processes {
+		for _, at := range p.Infos {
+			if at.Info.HasEndedWithNode() && (!hasError || len(p.Running) > 0) {
+				continue
+			}
+			health := JudgeCopy(at.Info)
+			isLacking = isLacking || health == AppDown
+			isActive = isActive || health == AppOK
+			serves = serves || health == AppOK && at.Info.State == process.Running
+		}
+	}
+	switch {
+	case isLacking && !serves:
+		return AppDown
+	case isLacking, hasError:
 		return AppDegraded
-	case has(isActive):
+	case isActive:
 		return AppOK
 	}
 	return AppStopped

@@ -37,10 +37,23 @@ func TestJudgeManaged(t *testing.T) {
 
 func TestJudgeApplication(t *testing.T) {
 	type processes = []*cluster.ProcessView
+	copies := func(infos ...cluster.ProcessInfo) *cluster.ProcessView {
+		p := &cluster.ProcessView{State: infos[0].State, Shown: infos[0].State}
+		for _, info := range infos {
+			p.Infos = append(p.Infos, cluster.ProcessAt{Info: &info})
+		}
+		if p.State.IsRunning() {
+			p.Running = []string{"n1"}
+		}
+		return p
+	}
 	var (
-		running  = &cluster.ProcessView{State: process.Running, Running: []string{"n1"}}
-		starting = &cluster.ProcessView{State: process.Starting, Running: []string{"n1"}}
-		failed   = &cluster.ProcessView{State: process.Fatal, Shown: process.Fatal}
+		up       = cluster.ProcessInfo{State: process.Running}
+		fatal    = cluster.ProcessInfo{State: process.Fatal}
+		lost     = cluster.ProcessInfo{State: process.Fatal, SpawnErrKind: process.SpawnErrNodeLost}
+		running  = copies(up)
+		starting = copies(cluster.ProcessInfo{State: process.Starting})
+		failed   = copies(fatal)
 		stopped  = &cluster.ProcessView{}
 		missing  = &cluster.ProcessView{Desired: true}
 		job      = &cluster.ProcessView{
@@ -67,6 +80,9 @@ func TestJudgeApplication(t *testing.T) {
 		"a local program still starts":  {members: Members{Unmanaged: processes{starting}}, want: AppDown},
 		"a local program has failed":    {members: Members{Unmanaged: processes{failed}}, hasError: true, want: AppDown},
 		"one of two has failed":         {members: Members{Unmanaged: processes{running, failed}}, hasError: true, want: AppDegraded},
+		"one node's copy has failed":    {members: Members{Unmanaged: processes{copies(up, fatal)}}, want: AppDegraded},
+		"one node's copy is lost":       {members: Members{Unmanaged: processes{copies(up, lost)}}, want: AppOK},
+		"the only copy is lost":         {members: Members{Unmanaged: processes{copies(lost)}}, hasError: true, want: AppDown},
 		"a local job waits":             {members: Members{Unmanaged: processes{job}}, want: AppOK},
 		"a local job's last run failed": {members: Members{Unmanaged: processes{job}}, hasError: true, want: AppDegraded},
 	} {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // badPages reports the programs whose front page has failed the last step of a command, and has not served since.
@@ -23,7 +24,7 @@ func badPages(v *cluster.View) (found []Problem) {
 			Problem:  "its front page does not serve: " + record.PageProblem().Finding,
 			Hint: "remove the cause, such as an outage, a secret or maintenance mode, or else deploy a corrected " +
 				"version or roll back; the problem ends when the page serves",
-			Command: "supervisorctl logs " + p.Name.String(),
+			Command: "supervisorctl logs " + shellword.Quote(p.Name.String()),
 		})
 	}
 	return found

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -93,7 +94,7 @@ func DegradedProblem(v *cluster.View, p *cluster.ProgramView, severity Severity)
 		Name:     p.Name.String(),
 		Check:    Degraded,
 		Problem:  fmt.Sprintf("it is degraded, %s; %s: %s", summary, r.Name.Process, r.Reason),
-		Hint:     replicaRemedy(p, r) + "; supervisorctl apps " + p.Name.Group + " lists all replicas",
+		Hint:     replicaRemedy(p, r) + "; supervisorctl apps " + shellword.Quote(p.Name.Group) + " lists all replicas",
 		Urgent:   severity == Error,
 
 		AwaitsPlannedReturn: v.AwaitsPlannedReturn(p.Name),
@@ -111,9 +112,10 @@ func replicaRemedy(p *cluster.ProgramView, r cluster.ReplicaView) string {
 	case hasNoNode:
 		return "make a node available that has the program, or lower the count with supervisorctl scale"
 	case isStuck(r) && r.Info != nil && r.Info.WillRetry:
-		return "remove the cause, then wait for the next retry, or run supervisorctl start " + r.Name.String()
+		return "remove the cause, then wait for the next retry, or run supervisorctl start " +
+			shellword.Quote(r.Name.String())
 	case isStuck(r) && r.Info != nil && r.Info.State.IsStopped():
-		return "remove the cause, then run supervisorctl start " + r.Name.String()
+		return "remove the cause, then run supervisorctl start " + shellword.Quote(r.Name.String())
 	}
-	return "supervisorctl why " + r.Name.String() + " tells more"
+	return "supervisorctl why " + shellword.Quote(r.Name.String()) + " tells more"
 }

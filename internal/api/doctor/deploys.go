@@ -77,7 +77,7 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 	lines = append(lines, failure.Output...)
 	cause := lines[max(0, crash.FindCause(lines))]
 	p.Summary = formatHeadline("the roll-out of "+title+" has failed", p.Impact, shorten(cause))
-	if r.Clock != 0 { // Earlier releases store no time.
+	if r.Clock != 0 { // A roll-out that an earlier release has stored has no time.
 		p.Since = time.UnixMicro(r.Clock)
 		summary := title + " was tried" + byUser(r.By.User) + r.To.Commit.Suffix()
 		p.Change = &Change{Kind: ChangeDeploy, Time: p.Since, Summary: summary}

@@ -3,8 +3,12 @@ package doctor
 import (
 	"cmp"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/lib/shellword"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Problem is a current or imminent failure that a check has found, together with a hint for fixing it.
@@ -22,6 +26,9 @@ type Problem struct {
 	App string `json:"app,omitempty" xmlrpc:"app,omitempty"`
 	// Processes has the names of the replicas that a problem of a program covers.
 	Processes []string `json:"processes,omitempty" xmlrpc:"processes,omitempty"`
+	// Replica is the replica whose finding is the text of a program's problem, or "". That text begins with the
+	// replica's short name. Each node derives such problems itself.
+	Replica string `json:"-" xmlrpc:"-"`
 	// Impact says what the problem means for users, such as "2 of 3 replicas serve".
 	Impact string `json:"impact,omitempty" xmlrpc:"impact,omitempty"`
 	// Evidence has a few short lines, such as the exit status and the last output. Secrets are masked.
@@ -56,8 +63,8 @@ type Problem struct {
 	IsNodeLost bool `json:"-" xmlrpc:"-"`
 	// LacksNode is true if a process or an app is down only because no node can take it.
 	LacksNode bool `json:"lacks_node,omitempty" xmlrpc:"-"`
-	// AwaitsPlannedReturn is true if users have drained or shut down the nodes that a process or an app needs. It delays
-	// the alert, and changes nothing else.
+	// AwaitsPlannedReturn is true if users have drained or shut down the nodes that a process or an app needs, or if it
+	// waits for another process to finish starting. It delays the alert, and changes nothing else.
 	AwaitsPlannedReturn bool `json:"awaits_planned_return,omitempty" xmlrpc:"-"`
 	// IsOutsider marks the problem which says that the reporting node was removed or excluded from the cluster.
 	IsOutsider bool `json:"-" xmlrpc:"-"`
@@ -67,6 +74,8 @@ type Problem struct {
 	IsDelayed bool `json:"is_delayed,omitempty" xmlrpc:"-"`
 	// IsLeaseLost is true if the last failure was the loss of a lease, and not a fault of the program.
 	IsLeaseLost bool `json:"is_lease_lost,omitempty" xmlrpc:"-"`
+	// IsOutOfSpace is true if the problem is a write that has failed on a full disk.
+	IsOutOfSpace bool `json:"-" xmlrpc:"-"`
 	// HasFailures is true if the evidence describes failures of the processes, and not only their absence.
 	HasFailures bool `json:"-" xmlrpc:"-"`
 	// Failures counts those failures.
@@ -130,8 +139,21 @@ func (p Problem) ConcernsCluster() bool { return p.Shared || IsClusterWide(p.Che
 // Equal reports whether all fields of the two problems are equal.
 func (p Problem) Equal(other Problem) bool { return reflect.DeepEqual(p, other) }
 
+// attributeTo marks the text of a program's problem as the finding about one of its replicas.
+func (p *Problem) attributeTo(replica process.Namespec) {
+	p.Replica, p.Problem = replica.String(), replica.Process+": "+p.Problem
+}
+
+// OfReplica returns the problem as one of the replica that its text describes, if it covers that replica.
+func (p Problem) OfReplica() Problem {
+	if slices.Contains(p.Processes, p.Replica) {
+		p.Name, p.Problem = p.Replica, strings.TrimPrefix(p.Problem, process.ParseNamespec(p.Replica).Process+": ")
+	}
+	return p
+}
+
 // WhyCommand returns the Command of a problem that has no better remedy than to ask for an explanation.
-func WhyCommand(name string) string { return "supervisorctl why " + name }
+func WhyCommand(name string) string { return "supervisorctl why " + shellword.Quote(name) }
 
 // DataCommand returns the command that shows where an app's data is, and which copies and snapshots exist.
 func DataCommand(app string) string { return "supervisorctl data " + app }

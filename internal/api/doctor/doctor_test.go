@@ -97,6 +97,10 @@ func TestOutputs(t *testing.T) {
 		one("full", 1, "/there", "no space left on device"), one("removed", 1, "/gone", ""),
 		one("new", 0, "/gone", "")}, []string{"/gone"}),
 		"error log full: its output is lost: no space left on device", "warning log removed: its log /gone was removed")
+	growing := one("growing", 1, "/there", "")
+	growing.Counts.Logs[child.Stdout].Unrotated = "permission denied"
+	want(t, Outputs([]supervisor.Counted{growing}, nil),
+		"warning log growing: its log cannot be rotated, so the file grows without limit: permission denied")
 }
 
 func TestRecreatedLogs(t *testing.T) {

@@ -74,14 +74,10 @@ func PendingRepairs(v *cluster.View, now time.Time) (found []Problem) {
 			if !m.Repairing || p.IsReplica {
 				continue
 			}
-			// Another problem of the process, such as the loss of its node, does not say what the start waits for.
+			// A wait has its own deadlines, even if the process has another problem, such as the loss of its node.
 			if m.Verdict.Act == plan.Wait && p.State.IsStopped() {
 				wait := describeWait(m)
 				wait.IsBehindStep = AdviseOnSteps(v, app, p) != ""
-				// A process that is listed as failed needs its explanation at once, because a step may take long.
-				if blocker := m.Verdict.Blocker; blocker != nil && blocker.IsStep && Failed(p.Shown, p.Expected) {
-					wait.Severity = Warning
-				}
 				found = append(found, wait)
 				continue
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -111,7 +112,7 @@ func (r lossReports) judgeNode(i *cluster.InstanceView, now time.Time) (p Proble
 		Impact:   "each loss interrupts its programs and its visitors",
 		Evidence: []string{describeLosses(witness.Nick, i.Nick, times)},
 		Hint:     "look in its system log for reboots, a lack of memory or network faults, and drain it meanwhile",
-		Command:  "supervisorctl drain " + i.Nick,
+		Command:  "supervisorctl drain " + shellword.Quote(i.Nick),
 		Until:    process.FlappingUntil(times, false),
 		Urgent:   true,
 	}
@@ -135,9 +136,7 @@ func (r lossReports) judgeNode(i *cluster.InstanceView, now time.Time) (p Proble
 // which has become unreachable meanwhile, because the local node may be the one that is cut off.
 func (r lossReports) countWitnesses(i *cluster.InstanceView, since time.Time) (count int) {
 	for _, other := range r.view.Instances {
-		losses, hasResponded := r.seenBy(other)
-		isOutdated := hasResponded && losses == nil
-		if other != i && !isOutdated && (other.State == cluster.InstanceRunning || other.TickAt.After(since)) {
+		if other != i && (other.State == cluster.InstanceRunning || other.TickAt.After(since)) {
 			count++
 		}
 	}

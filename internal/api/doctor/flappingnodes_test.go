@@ -27,7 +27,6 @@ func TestFlappingNodes(t *testing.T) {
 		"one loss is an own cut": {own: Losses{"n2": thrice, "n3": thrice[:1]}, others: reports{"n2": {}, "n3": n2}},
 		"no responses":           {own: both},
 		"one peer is back":       {own: both, others: reports{"n2": n1}, absence: time.Second},
-		"earlier release":        {own: n2, others: reports{"n2": nil, "n3": nil}, want: "n2"},
 		"reboot loop in a pair":  {own: n2, others: reports{"n2": {}}, absence: time.Hour, want: "n2"},
 		"pauses in a pair":       {own: n2, others: reports{"n2": n1}, absence: time.Hour, want: "n1,n2"},
 		"no response in a pair":  {own: n2, absence: time.Hour},

@@ -1,10 +1,6 @@
 package doctor
 
-import (
-	"slices"
-	"strings"
-	"syscall"
-)
+import "slices"
 
 // FullFiles remembers the files whose disk has been full. A writer keeps the error of its last write, which would
 // become a new problem as soon as the disk has room, and would last until the next write. The zero value is ready to
@@ -24,7 +20,7 @@ func (f *FullFiles) DropRepaired(problems []Problem) (remaining []Problem) {
 	hasRoomAgain := func(file Resource) bool { return f.wasFull[file] && !isFull[file] }
 	var awaitingWrite []Resource
 	for _, p := range problems {
-		if strings.Contains(p.Problem, syscall.ENOSPC.Error()) && slices.ContainsFunc(p.CausedBy, hasRoomAgain) {
+		if p.IsOutOfSpace && slices.ContainsFunc(p.CausedBy, hasRoomAgain) {
 			awaitingWrite = append(awaitingWrite, p.CausedBy...)
 		} else {
 			remaining = append(remaining, p)

@@ -8,7 +8,7 @@ import (
 func TestFailedWriteEndsWithFullDisk(t *testing.T) {
 	file := []Resource{"/logs/a"}
 	full := Problem{Check: Disk, Breaks: file}
-	lost := Problem{Check: Log, Problem: "no space left on device", CausedBy: file}
+	lost := Problem{Check: Log, IsOutOfSpace: true, CausedBy: file}
 	denied := Problem{Check: Log, Problem: "permission denied", CausedBy: file}
 	var files FullFiles
 	for _, step := range []struct {

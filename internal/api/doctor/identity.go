@@ -13,6 +13,17 @@ func Excluded(reason error) []Problem {
 		return nil
 	}
 	hint := "run supervisorctl join-token on a member and supvisors join here, then restart supervisord"
+	if errors.Is(reason, certs.ErrRemoved) {
+		return []Problem{{
+			Severity: Warning,
+			Check:    Identity,
+			Problem:  "this node was removed from its cluster, so it runs none of the cluster's programs",
+			Hint:     "to add the node to the cluster again, " + hint,
+			Instance: "removed",
+
+			IsOutsider: true,
+		}}
+	}
 	if errors.Is(reason, certs.ErrRevoked) {
 		hint += "; if this host should not be a member, stop supervisord, because its managed programs may run twice"
 	}

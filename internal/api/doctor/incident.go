@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -164,7 +165,7 @@ func (in *incident) assess(s Symptom) []Problem {
 		p.Hint = "fix the leak; until then, the option memory_restart restarts it at a limit"
 		p.Until = s.Last.Add(memoryLimitPeriod)
 		if s.Kind == SymptomMemoryLimit {
-			p.Hint = "fix the leak, or raise memory_restart"
+			p.Hint = "fix the leak, or raise memory_restart or memory_max"
 		}
 	case s.Kind == SymptomNotAlive && !s.IsOngoing && in.isStoppedAsUnhealthy(s.Process):
 		return nil // The symptom of the replica's last node describes it.
@@ -173,16 +174,16 @@ func (in *incident) assess(s Symptom) []Problem {
 		p.Urgent = true
 		p.Check = Unhealthy
 		p.Problem = "it was unhealthy and has been restarted: " + s.Text
-		p.Hint = "supervisorctl logs " + s.Process + " may show the cause"
+		p.Hint = "supervisorctl logs " + shellword.Quote(s.Process) + " may show the cause"
 		if s.IsOngoing && !in.runsElsewhere(s) {
 			p.Problem = "it was unhealthy and has been stopped: " + s.Text
-			p.Hint += "; supervisorctl start " + s.Process + " tries again"
+			p.Hint += "; supervisorctl start " + shellword.Quote(s.Process) + " tries again"
 			p.Until = time.Time{}
 		}
 	case s.Kind == SymptomCrash && s.WasDown && in.program != nil:
 		p.Check = Unstable
 		p.Problem = "it has just failed: " + s.Text
-		p.Hint = "supervisorctl why " + s.Process + " shows more"
+		p.Hint = "supervisorctl why " + shellword.Quote(s.Process) + " shows more"
 	default:
 		return nil
 	}
@@ -291,10 +292,10 @@ func (in *incident) addEvidence(p *Problem) {
 	for _, s := range in.symptoms {
 		count += s.Count
 	}
-	heading, report := last.Process, "supervisorctl crash "+last.Process
+	heading, report := last.Process, "supervisorctl crash "+shellword.Quote(last.Process)
 	if len(in.facts.View.Instances) > 1 {
 		heading += " on " + nick(in.facts.View, last.At)
-		report += " --nodes " + nick(in.facts.View, last.At)
+		report += " --nodes " + shellword.Quote(nick(in.facts.View, last.At))
 	}
 	heading += ": " + last.Text
 	if count > 1 && last.Kind != SymptomGrowth {

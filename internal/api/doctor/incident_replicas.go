@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -85,9 +86,9 @@ func (in *incident) isOnTrial(version int) bool {
 func (in *incident) describeReplicas(p *Problem) {
 	program := in.program
 	if r := in.findReplica(p.Name, p.At); r != nil && p.Name != in.name.String() {
-		p.Problem = r.Name.Process + ": " + p.Problem
+		p.attributeTo(r.Name)
 		if p.Check == Unhealthy && r.IsUnhealthy() && !r.Info.AddressLost {
-			p.Command = "supervisorctl restart " + p.Name
+			p.Command = "supervisorctl restart " + shellword.Quote(p.Name)
 		}
 	}
 	p.Name = in.name.String()

@@ -183,10 +183,41 @@ func TestSecretIsBlamedOnlyIfFailuresBeginWithIt(t *testing.T) {
 			s.enter(1, "n2", process.Backoff)
 			s.logs["n2"][run.Namespec()][SymptomCrash].Output = []string{tt.output}
 			p := s.list(1)[0]
-			if p.Change.Kind != tt.want || !strings.Contains(p.Hint, "DB") || !strings.Contains(p.Hint, "version 2") {
-				t.Errorf("got %q with the hint %q, want %q and both changes", p.Change.Kind, p.Hint, tt.want)
+			isBlamed := strings.Contains(p.Hint, "DB")
+			if p.Change.Kind != tt.want || isBlamed != (tt.want == ChangeSecret) || !strings.Contains(p.Hint, "version 2") {
+				t.Errorf("got %q with the hint %q, want %q, and no word of a good secret", p.Change.Kind, p.Hint, tt.want)
 			}
 		})
+	}
+}
+
+func TestSecretIsBlamedOnlyIfProgramGetsIt(t *testing.T) {
+	for _, isInSet := range []bool{true, false} {
+		s := newStage(t)
+		s.Rollouts = nil
+		s.program.Definition.Version = 0
+		s.program.Definition.IsInSet = isInSet
+		s.set("shop", settings.Secret, "DB")
+		for range 3 {
+			s.enter(1, "n2", process.Backoff)
+		}
+		if hint := s.list(1)[0].Hint; strings.Contains(hint, "DB") != isInSet {
+			t.Errorf("in a set: %v; the hint is %q", isInSet, hint)
+		}
+	}
+}
+
+func TestSecretBeforeBrokenSetIsNotBlamed(t *testing.T) {
+	s := newStage(t)
+	s.program.Definition.Version, s.program.Definition.IsInSet = 0, true
+	s.set("shop", settings.Secret, "DB")
+	s.pass(time.Second)
+	s.Rollouts[0].Subject, s.Rollouts[0].Clock = rollout.NewSubject(rollout.Set, rollout.MainSet), s.Now.UnixMicro()
+	s.enter(1, "n2", process.Backoff)
+	s.enter(1, "n2", process.Fatal)
+	s.program.Replicas[1].Info.Rollout = process.Rollout{Name: "set 2", Rollback: "apply --back"}
+	if p := s.list(1)[0]; strings.Contains(p.Hint, "DB") || p.Command != "supervisorctl apply --back" {
+		t.Errorf("got %q with the hint %q, want the advice to go back", p.Command, p.Hint)
 	}
 }
 

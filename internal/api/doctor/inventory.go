@@ -30,7 +30,7 @@ type inventoryNode struct {
 func inventoryOfView(v *cluster.View) inventory {
 	inv := inventory{isOpen: !v.MembersKnown, view: v}
 	for _, i := range v.Instances {
-		if isMember(i) {
+		if IsMember(i) {
 			isRunning := i.State == cluster.InstanceRunning
 			inv.nodes = append(inv.nodes, inventoryNode{Identity: i.Identity, isLocal: i == v.Self, isKnown: isRunning})
 		}

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
 // The state of a job's process is lost in a move or a restart, and changes with each run. The problem of a job
-// therefore comes from its outcome. The state counts only if there is no outcome, as on a node with an earlier release.
+// therefore comes from its outcome. The state counts only if there is no outcome.
 
 // DescribeOutcome returns a clause about a failed, delayed or missed run, or "" for any other outcome. delayedRun is the
 // job's latest process.Info.DelayedRun.
@@ -44,10 +45,10 @@ func outcomeProblem(i *process.Info, start string) Problem {
 		App:      i.Group,
 		Check:    Exited,
 		Problem:  DescribeOutcome(o, i.DelayedRun),
-		Hint:     fmt.Sprintf("supervisorctl why %s shows more; %s %[1]s tries again", name, start),
+		Hint:     fmt.Sprintf("supervisorctl why %s shows more; %s %[1]s tries again", shellword.Quote(name), start),
 		Impact:   "the job's work is not done until a run succeeds",
 		Evidence: []string{name + ": " + o.Reason},
-		Command:  "supervisorctl logs " + name,
+		Command:  "supervisorctl logs " + shellword.Quote(name),
 		Since:    time.Unix(o.Since, 0),
 		Instance: jobPrefix,
 		Urgent:   true,
@@ -59,7 +60,7 @@ func outcomeProblem(i *process.Info, start string) Problem {
 	switch {
 	case o.IsStalled:
 		p.Check = Missed
-		p.Hint = "find out what the run waits for; supervisorctl restart " + name +
+		p.Hint = "find out what the run waits for; supervisorctl restart " + shellword.Quote(name) +
 			" replaces it, and the option time_limit ends such runs automatically"
 		p.Evidence = []string{"no successful run is known"}
 		if o.RunTimes.Since != 0 {
@@ -73,7 +74,7 @@ func outcomeProblem(i *process.Info, start string) Problem {
 		p.Evidence = []string{"the delayed run was due at " + time.Unix(i.DelayedRun, 0).UTC().Format(time.RFC3339)}
 	case o.Result == process.RunMissed:
 		p.Check = Missed
-		p.Command = start + " " + name
+		p.Command = start + " " + shellword.Quote(name)
 		p.Hint = "remove the cause; then " + p.Command + " runs it at once"
 		p.Evidence = []string{"the last missed run was due at " + time.Unix(o.Time, 0).UTC().Format(time.RFC3339)}
 	}
@@ -96,7 +97,8 @@ func adviseMajorityFirst(self string, found []Problem) {
 		if p.Check != Missed || p.At != "" {
 			continue
 		}
-		p.Hint = "bring a majority of the voters back; then supervisorctl start " + p.Name + " runs it at once"
+		p.Hint = "bring a majority of the voters back; then supervisorctl start " + shellword.Quote(p.Name) +
+			" runs it at once"
 		if p.IsDelayed {
 			p.Hint = "bring a majority of the voters back; " + delayedHint
 		}
@@ -134,7 +136,7 @@ func withOutcomes(v *cluster.View, job *cluster.ProcessView, start string, found
 		return at.Info.Outcome.Result == "" || !isNodeRunning(v, at.Identifier) || at.Info.NextRun == 0 && !job.IsReplica
 	})
 	if isClusterWide {
-		copies = latestOutcome(job, copies)
+		copies = latestOutcome(copies)
 	}
 	for _, at := range copies {
 		found = slices.DeleteFunc(found, func(p Problem) bool {
@@ -173,9 +175,8 @@ func delayedRun(v *cluster.View, job *cluster.ProcessView) (due int64) {
 	return due
 }
 
-// latestOutcome reduces the copies of a cluster-wide job to the one with the latest outcome. It returns nil if a node
-// with an earlier release has run the job since.
-func latestOutcome(job *cluster.ProcessView, copies []cluster.ProcessAt) []cluster.ProcessAt {
+// latestOutcome reduces the copies of a cluster-wide job to the one with the latest outcome.
+func latestOutcome(copies []cluster.ProcessAt) []cluster.ProcessAt {
 	if len(copies) == 0 {
 		return nil
 	}
@@ -183,11 +184,6 @@ func latestOutcome(job *cluster.ProcessView, copies []cluster.ProcessAt) []clust
 	for _, at := range copies {
 		if at.Info.Outcome.Supersedes(latest.Info.Outcome) {
 			latest = at
-		}
-	}
-	for _, at := range job.Infos {
-		if at.Info.Outcome == (process.Outcome{}) && int64(at.Info.Stop) > latest.Info.Outcome.Time {
-			return nil
 		}
 	}
 	return []cluster.ProcessAt{latest}
@@ -236,7 +232,7 @@ func (c *JobClocks) Observe(change *process.RunChanged, now time.Time) {
 		Problem: fmt.Sprintf("a clock was %v ahead, so jobs such as %s may have run early or twice",
 			change.ClockError, name),
 		Hint:    "check their results, and synchronize the clocks of all hosts, for example with NTP",
-		Command: "supervisorctl history " + name,
+		Command: "supervisorctl history " + shellword.Quote(name),
 		Since:   now,
 		Until:   now.Add(clockWarningPeriod),
 	}

@@ -4,14 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"slices"
-	"strings"
 
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
-	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
 	"github.com/supvisors/supvisors/internal/supervisor/fork"
 )
 
@@ -54,23 +49,6 @@ func KernelFeatures(ctx context.Context, system *child.System, inCluster bool) (
 		if refusal, ok := errors.AsType[*child.FeatureError](child.CheckFeature(ctx, system, f.feature)); ok {
 			warn(f.loss, refusal, allowCall)
 		}
-	}
-	return found
-}
-
-// InotifyLimits returns a warning for each limit of inotify that keeps the files of some processes from being watched.
-func InotifyLimits(unwatched map[filewatch.Limit][]process.Namespec) (found []Problem) {
-	for _, limit := range slices.Sorted(maps.Keys(unwatched)) {
-		found = append(found, Problem{
-			Severity: Warning,
-			Check:    Kernel,
-			Problem: shorten(fmt.Sprintf("the limit %s was reached, so restart_on_change does not work for %s",
-				limit, strings.Join(process.Names(unwatched[limit]), ", "))),
-			Hint: fmt.Sprintf("raise %s with sysctl -w, and in /etc/sysctl.d; then run supervisorctl upgrade, which "+
-				"watches the files again, and restart the programs whose files have changed meanwhile", limit),
-			Command:  "sysctl " + string(limit),
-			Instance: string(limit),
-		})
 	}
 	return found
 }

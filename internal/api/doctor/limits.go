@@ -13,7 +13,11 @@ func UnenforcedLimits(p *supervisor.Process) (found []Problem) {
 		return nil
 	}
 	name := p.Info.Namespec().String()
-	for _, u := range cgroup.FindUnenforced("/", name, p.Info.PID, p.Spec.Cgroup) {
+	limits := p.Spec.Cgroup
+	if p.Info.WatchesMemoryMax {
+		limits.MemoryMax = 0
+	}
+	for _, u := range cgroup.FindUnenforced("/", name, p.Info.PID, limits) {
 		found = append(found, Problem{
 			Severity: Warning,
 			Check:    Limits,

@@ -1,6 +1,9 @@
 package doctor
 
-import "github.com/supvisors/supvisors/internal/supervisor/listeners"
+import (
+	"github.com/supvisors/supvisors/internal/lib/shellword"
+	"github.com/supvisors/supvisors/internal/supervisor/listeners"
+)
 
 // stallAdvice describes each cause for which an event listener gets no more events.
 var stallAdvice = map[listeners.StallCause]struct {
@@ -42,7 +45,7 @@ func StalledListeners(stalled []listeners.Stall) (found []Problem) {
 			Name:     name,
 			Check:    Listener,
 			Problem:  "this listener gets no more events, because " + advice.reason,
-			Hint:     advice.remedy + "; then run supervisorctl restart " + name,
+			Hint:     advice.remedy + "; then run supervisorctl restart " + shellword.Quote(name),
 		}
 		if advice.mayRecover {
 			p.Severity, p.Since, p.Grace = Warning, listener.Since, DefaultGrace

@@ -88,12 +88,13 @@ func adviseCopy(nicks string) string {
 func areAllMembersRunning(v *cluster.View) bool {
 	// The local node does not count, because a standalone daemon starts its scheduler only for replicas.
 	isAbsent := func(i *cluster.InstanceView) bool {
-		return i != v.Self && isMember(i) && i.State != cluster.InstanceRunning
+		return i != v.Self && IsMember(i) && i.State != cluster.InstanceRunning
 	}
-	return isMember(v.Self) && !slices.ContainsFunc(v.Instances, isAbsent)
+	return IsMember(v.Self) && !slices.ContainsFunc(v.Instances, isAbsent)
 }
 
-func isMember(i *cluster.InstanceView) bool {
+// IsMember reports whether a node belongs to the cluster, whether it is up or down.
+func IsMember(i *cluster.InstanceView) bool {
 	return i.Availability.IsMember() && i.DownReason.Kind != cluster.WasRevoked
 }
 
@@ -131,7 +132,7 @@ func findNodesOptions(cfg *config.Config, program process.Namespec) []NodesOptio
 func selectOtherNodes(v *cluster.View, options ...NodesOption) (selected []string) {
 	for _, i := range v.Instances {
 		excludes := func(o NodesOption) bool { return !o.selects(i) }
-		if i != v.Self && isMember(i) && !slices.ContainsFunc(options, excludes) {
+		if i != v.Self && IsMember(i) && !slices.ContainsFunc(options, excludes) {
 			selected = append(selected, i.Nick)
 		}
 	}

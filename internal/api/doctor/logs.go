@@ -1,18 +1,20 @@
 package doctor
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/lib/secret"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// Outputs reports the processes whose output cannot be written or whose log file was deleted. missing lists the
-// files that do not exist.
+// Outputs reports the processes whose output cannot be written, or whose log file cannot be rotated or was deleted.
+// missing lists the files that do not exist.
 func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 	for i := range all {
 		p := &all[i]
@@ -28,8 +30,21 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 				App:      p.Info.Group,
 				Instance: "lost",
 				CausedBy: []Resource{Resource(secret.RedactIndented(file))},
+
+				IsOutOfSpace: disk.NamesNoSpace(p.Counts.Logs[t].Lost),
 			})
 			continue
+		}
+		if cause := cmp.Or(p.Counts.Logs[child.Stdout].Unrotated, p.Counts.Logs[child.Stderr].Unrotated); cause != "" {
+			found = append(found, Problem{
+				Severity: Warning,
+				Name:     name,
+				Check:    Log,
+				Problem:  "its log cannot be rotated, so the file grows without limit: " + cause,
+				Hint:     disk.Remedy(cause) + "; the warning ends with the next rotation or start",
+				App:      p.Info.Group,
+				Instance: "unrotated",
+			})
 		}
 		for _, file := range []string{p.Info.StdoutLog, p.Info.StderrLog} {
 			if p.Info.PID != 0 && file != "" && slices.Contains(missing, file) {
@@ -39,7 +54,8 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 					Name:     name,
 					Check:    Log,
 					Problem:  "its log " + file + " was removed",
-					Hint:     "a new log file is created at the next output, or by supervisorctl clear " + name,
+					Hint: "a new log file is created at the next output, or by supervisorctl clear " +
+						shellword.Quote(name),
 					App:      p.Info.Group,
 					Instance: file,
 				})

@@ -33,6 +33,7 @@ const (
 	fateInterrupted // The process was the run of a job or task, which no other node continues.
 	fateHidden      // The process may run on a node that a cut link separates from this one.
 	fateStarting
+	fateNotMoved // Each node has its own copy of the process, and one of the other copies runs.
 	fateElsewhere
 	fateUnneeded // A user has stopped or removed the process since the loss, or the process has finished.
 )
@@ -49,6 +50,12 @@ var fateWords = [...]struct {
 	fateStarting:    {one: "is starting elsewhere", many: "are starting elsewhere"},
 	fateElsewhere:   {one: "runs elsewhere", many: "run elsewhere", isSafe: true},
 	fateUnneeded:    {one: "is no longer needed", many: "are no longer needed", isSafe: true},
+	fateNotMoved: {
+		one:     "does not fail over but has a copy on another node",
+		many:    "do not fail over but have copies on other nodes",
+		isNamed: true,
+		isSafe:  true,
+	},
 }
 
 // AssessLoss determines what has become of the processes of the given nodes. It skips nodes that are not lost. That
@@ -77,18 +84,19 @@ func AssessLoss(v *cluster.View, nodes ...*cluster.InstanceView) Loss {
 // findFate returns what has become of a process whose node is lost.
 func findFate(v *cluster.View, name process.Namespec) fate {
 	p := v.Process(name)
+	program, replicas := v.FindReplicas(name)
+	isRemoved := len(replicas) == 0 && (program != nil || p == nil || p.IsReplica)
+	book := v.Book(name)
+	// The stops that single nodes keep say nothing about the run on the lost node.
+	isStopped := book.IsStoppedEverywhere() && (program != nil || book.StoppedNodes() == nil)
 	best := fateDown
-	if program, replicas := v.FindReplicas(name); program != nil {
-		switch {
-		case !program.IsService():
-			return fateInterrupted
-		case !slices.ContainsFunc(replicas, func(r cluster.ReplicaView) bool { return !r.IsStopped }):
-			return fateUnneeded
-		case slices.ContainsFunc(replicas, func(r cluster.ReplicaView) bool { return r.IsBehindCut }):
-			best = fateHidden
-		}
-	} else if p == nil || p.IsReplica || p.StoppedByUser {
+	switch {
+	case program != nil && !program.IsService():
+		return fateInterrupted
+	case isRemoved, isStopped:
 		return fateUnneeded
+	case slices.ContainsFunc(replicas, func(r cluster.ReplicaView) bool { return r.IsBehindCut }):
+		best = fateHidden
 	}
 	if p == nil {
 		return best
@@ -96,7 +104,19 @@ func findFate(v *cluster.View, name process.Namespec) fate {
 	for _, at := range p.Infos {
 		best = max(best, findFateOfCopy(v, p, at))
 	}
+	if best == fateElsewhere && hasCopyPerNode(v, p, program) {
+		return fateNotMoved
+	}
 	return best
+}
+
+// hasCopyPerNode reports whether the copies of a process on several nodes are independent, so that none replaces
+// another. program is nil unless the process is a replica.
+func hasCopyPerNode(v *cluster.View, p *cluster.ProcessView, program *cluster.ProgramView) bool {
+	if program != nil {
+		return program.Options.IsOnAllNodes
+	}
+	return !v.Application(p.Namespec.Group).Rules.Managed
 }
 
 // findFateOfCopy returns the fate that the state of a process on one node shows.

@@ -19,6 +19,7 @@ func lossView(held ...string) *cluster.View {
 		State:    cluster.InstanceRunning,
 	}
 	app := &cluster.ApplicationView{Name: "a"}
+	app.Rules.Managed = true
 	v := &cluster.View{Self: self, Instances: []*cluster.InstanceView{self}, Applications: []*cluster.ApplicationView{app}}
 	for index, names := range held {
 		nick := "n" + string(rune('1'+index))
@@ -104,6 +105,25 @@ func TestLoss(t *testing.T) {
 			t.Errorf("%q: got %q and %t, want %q and %t", tt.held, l, l.IsSafe(), tt.want, tt.isSafe)
 		}
 	}
+}
+
+func TestLossCountsNoCopyAsMoved(t *testing.T) {
+	v := lossView("up up2")
+	want := func(kind, text string) {
+		t.Helper()
+		if l := AssessLoss(v, v.Instances...); l.Impact() != text || !l.IsSafe() {
+			t.Errorf("%s: got %q and %t, want %q and true", kind, l.Impact(), l.IsSafe(), text)
+		}
+	}
+	v.Applications[0].Rules.Managed = false
+	want("plain programs", "its 2 processes do not fail over but have copies on other nodes (a:up and a:up2)")
+
+	program := v.Programs[0]
+	program.Replicas[0].Name.Process = "up"
+	want("a replica", "of its 2 processes, 1 does not fail over but has a copy on another node (a:up2) and 1 runs elsewhere")
+
+	program.Options.IsOnAllNodes = true
+	want("replicas=all", "its 2 processes do not fail over but have copies on other nodes (a:up and a:up2)")
 }
 
 func TestImpactOfAbsentNode(t *testing.T) {

@@ -1,13 +1,12 @@
 package doctor
 
 import (
-	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
 // LostLeaseHint is the advice for a process that was stopped because its node could not renew the lease.
 const LostLeaseHint = "check the network between its node and the voters; " +
-	"if the link is slow or the host pauses, " + config.RaiseLeaseAdvice
+	"if the link is slow or the host pauses, raise ownership_lease"
 
 const lostLeasesProblem = "it is flapping: it keeps losing its lease (ownership_lease)"
 
@@ -21,6 +20,6 @@ func (in *incident) blameLostLease(p *Problem, last Symptom) {
 	}
 	p.Problem = lostLeasesProblem + in.onNode(last.At)
 	if in.program != nil {
-		p.Problem = process.ParseNamespec(last.Process).Process + ": " + p.Problem
+		p.attributeTo(process.ParseNamespec(last.Process))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -36,7 +37,7 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 	case cluster.MissingFailedEverywhere:
 		hint = "remove the cause on one of these nodes; then " + hint
 	case cluster.MissingWaiting:
-		hint = "supervisorctl why " + name + " tells more"
+		hint = "supervisorctl why " + shellword.Quote(name) + " tells more"
 	}
 	return []Problem{{
 		Severity: Error,
@@ -58,7 +59,7 @@ func requiredProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.
 	name := p.Namespec.String()
 	stepAdvice := AdviseOnSteps(v, app, p)
 	hint := cmp.Or(stepAdvice, chooseStartCommand(app, p)+" "+name+" starts it") +
-		"; stop_application " + app.Name + " stops the other processes"
+		"; stop_application " + shellword.Quote(app.Name) + " stops the other processes"
 	if !slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
 		return !at.Info.Disabled && isNodeRunning(v, at.Identifier)
 	}) {
@@ -97,32 +98,34 @@ func quorumProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pr
 	return nil
 }
 
-// ParallelRuns warns about a job that combines overlap=allow with the partition policy QUORUM, which skips
-// overlapping runs.
-func ParallelRuns(spec *process.Spec, isUnderQuorum bool) []Problem {
-	if spec.Overlap != process.OverlapAllow || !isUnderQuorum {
+// ParallelRuns warns about an exclusive job with overlap=allow. Its lease makes it skip overlapping runs.
+func ParallelRuns(spec *process.Spec, isExclusive bool) []Problem {
+	if spec.Overlap != process.OverlapAllow || !isExclusive {
 		return nil
 	}
 	return []Problem{{
 		Severity: Warning,
 		Name:     spec.Namespec().String(),
 		Check:    Rules,
-		Problem:  "overlap=allow does not work with the partition_policy QUORUM, so runs that overlap are skipped",
-		Hint:     "use overlap=wait or skip, or remove the partition_policy QUORUM",
+		Problem:  "overlap=allow does not work for an exclusive job, so runs that overlap are skipped",
+		Hint:     "use overlap=wait or skip",
 	}}
 }
 
-// TakeoverCheck warns about a takeover_check option that is ignored because the process does not have the
-// partition policy QUORUM.
-func TakeoverCheck(spec *process.Spec, isUnderQuorum bool) []Problem {
-	if spec.TakeoverCheck == "" || isUnderQuorum {
+// TakeoverCheck warns about a takeover_check option that is ignored because the process is not exclusive.
+func TakeoverCheck(spec *process.Spec, isExclusive bool) []Problem {
+	if spec.TakeoverCheck == "" || isExclusive {
 		return nil
+	}
+	remedy := "give it the partition_policy QUORUM in the rules"
+	if spec.Replica != nil {
+		remedy = "run it with exclusive=true in a cluster"
 	}
 	return []Problem{{
 		Severity: Warning,
 		Name:     spec.Namespec().String(),
 		Check:    Rules,
-		Problem:  "its takeover_check is ignored, because its partition_policy is not QUORUM",
-		Hint:     "give it the partition_policy QUORUM in the rules, or use pre_start",
+		Problem:  "its takeover_check is ignored, because it is not exclusive",
+		Hint:     remedy + ", or use pre_start",
 	}}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // mixedSecrets reports the programs whose replicas have older secrets than other replicas, as after a restart that has
@@ -21,16 +22,20 @@ func mixedSecrets(v *cluster.View) (found []Problem) {
 		}
 		expected := expectedSecretsClock(v, p)
 		outdated := slices.DeleteFunc(secretsClocks(p), func(clock int64) bool { return clock >= expected })
-		if len(outdated) > 0 {
+		if len(outdated) > 0 && p.Definition.GetsSecrets() {
+			owner := "app"
+			if p.Definition.IsInSet {
+				owner = "group"
+			}
 			found = append(found, Problem{
 				Severity: Warning,
 				Name:     p.Name.String(),
 				App:      p.Name.Group,
 				Check:    Replicas,
-				Problem: fmt.Sprintf(
-					"%d of %d replicas started before a change of secrets that other replicas of the app use",
-					len(outdated), p.Running),
-				Hint: "if the secrets are correct, apply them with supervisorctl restart --rolling " + p.Name.String(),
+				Problem: fmt.Sprintf("%d of %d replicas started before a change of secrets that other replicas of the %s use",
+					len(outdated), p.Running, owner),
+				Hint: "if the secrets are correct, apply them with supervisorctl restart --rolling " +
+					shellword.Quote(p.Name.String()),
 			})
 		}
 	}

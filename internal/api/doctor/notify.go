@@ -1,6 +1,10 @@
 package doctor
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/lib/shellword"
+)
 
 // FailedReceiver returns the problem for a failed delivery to the receiver [notify:name]. isLost is true if the
 // daemon will not retry the message. err must not contain secrets.
@@ -13,9 +17,10 @@ func FailedReceiver(name string, err error, isLost bool) Problem {
 		Severity: Error,
 		Check:    Notify,
 		Problem:  fmt.Sprintf("[notify:%s] %s: %v", name, what, err),
-		Hint:     "correct the section or repair the receiver, then run supervisorctl notify-test " + name,
+		Hint: "correct the section or repair the receiver, then run supervisorctl notify-test " +
+			shellword.Quote(name),
 		Impact:   "notifications do not arrive",
-		Command:  "supervisorctl notify-test " + name,
+		Command:  "supervisorctl notify-test " + shellword.Quote(name),
 		Instance: name,
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
@@ -56,12 +57,13 @@ func processProblems(i *process.Info, start string, now time.Time) (found []Prob
 		found[0].IsLeaseLost = true
 	case i.State != process.Fatal && i.Flapping(now):
 		add(Flapping, "it is flapping: it keeps being restarted automatically",
-			"supervisorctl why %s shows how it exits; set restart_delay to restart it less often", name)
+			"supervisorctl why %s shows how it exits; set restart_delay to restart it less often", shellword.Quote(name))
 		if i.Cause.Kind.IsAutomaticRestart() { // restart_delay does not apply to such a restart.
 			found[0].Hint = "remove the reason for its restarts: " + i.Cause.Why
 		}
 		found[0].Until = i.FlappingUntil
 		suggestRollback(&found[0], i)
+	case i.IsStoppedAfterFailure:
 	case Failed(i.State, i.Expected):
 		check, problem := Fatal, "it is "+i.State.String()
 		if i.State == process.Exited {
@@ -73,29 +75,32 @@ func processProblems(i *process.Info, start string, now time.Time) (found []Prob
 		if how := DescribeExit(i); how != "" {
 			problem += ": " + how
 		}
-		add(check, problem, "supervisorctl why %s shows more; %s %[1]s tries again", name, start)
+		add(check, problem, "supervisorctl why %s shows more; %s %[1]s tries again", shellword.Quote(name), start)
 		found[0].IsNodeLost = i.SpawnErrKind == process.SpawnErrNodeLost
 		suggestRollback(&found[0], i)
 	case i.Culprit == process.Majority:
 		// A missing majority is reported once for the node, not for each process.
 	case i.Culprit != "":
-		add(Needs, "it waits for "+i.Culprit+", which will not start by itself", "supervisorctl why %s", i.Culprit)
+		add(Needs, "it waits for "+i.Culprit+", which will not start by itself", "supervisorctl why %s",
+			shellword.Quote(i.Culprit))
 	}
 	if i.Unhealthy.IsAddress {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"repair the network of its host, or move %s to another node", name)
 	} else if i.Gate.IsWithheld {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
-			"supervisorctl logs %s may show why; if its host is at fault, repair or drain that node", name)
+			"supervisorctl logs %s may show why; if its host is at fault, repair or drain that node",
+			shellword.Quote(name))
 	} else if i.IsUnready {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl logs %s may show why; if it hangs, restart it, "+
-				"or add an alive_check to restart it automatically", name)
+				"or add an alive_check to restart it automatically", shellword.Quote(name))
 	} else if i.Unhealthy.Reason != "" {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
-			"supervisorctl restart %s; with alive_action=restart the daemon restarts it automatically", name)
+			"supervisorctl restart %s; with alive_action=restart the daemon restarts it automatically",
+			shellword.Quote(name))
 	} else if i.Gate.FailsVisitors() {
-		add(Unhealthy, "it is unhealthy: "+i.Gate.Reason, "supervisorctl logs %s may show why", name)
+		add(Unhealthy, "it is unhealthy: "+i.Gate.Reason, "supervisorctl logs %s may show why", shellword.Quote(name))
 	}
 	return found
 }
@@ -114,7 +119,7 @@ func suggestRollback(problem *Problem, i *process.Info) {
 	}
 	problem.Rollback = "supervisorctl " + i.Rollout.Rollback
 	problem.Hint = fmt.Sprintf("this began with %s: supervisorctl why %s shows more; supervisorctl %s rolls back",
-		i.Rollout.Name, i.Namespec(), i.Rollout.Rollback)
+		i.Rollout.Name, shellword.Quote(i.Namespec().String()), i.Rollout.Rollback)
 }
 
 // DescribeExit returns a text that says why a process could not be started and how its last run ended.
@@ -238,7 +243,7 @@ func NewFailure(v *cluster.View, f cluster.Fact) (p Problem, isFailure bool) {
 	if f.Is.IsReplica {
 		p.Processes = []string{p.Name}
 		p.Name = process.Namespec{Group: f.Is.Group, Process: f.Is.Program}.String()
-		p.Problem = f.Is.Name + ": " + p.Problem
+		p.attributeTo(info.Namespec())
 	}
 	return p, true
 }
@@ -250,8 +255,8 @@ func duplicatesProblem(v *cluster.View, p *cluster.ProcessView) Problem {
 		Severity: Error,
 		Name:     name,
 		Check:    Conflict,
-		Problem:  "it runs more than once in spite of QUORUM: on " + strings.Join(nicks(v, p.Duplicates), ", "),
-		Hint: "stop all copies but one with supervisorctl stop --nodes NODE " + name +
+		Problem:  "it is exclusive, but runs more than once: on " + strings.Join(nicks(v, p.Duplicates), ", "),
+		Hint: "stop all copies but one with supervisorctl stop --nodes NODE " + shellword.Quote(name) +
 			", check its data, and give all nodes the same rules and voters",
 		Urgent: true,
 	}
@@ -295,6 +300,7 @@ func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 	i.Unhealthy.IsAddress = c.AddressLost
 	i.Unhealthy.Reason = c.Unhealthy
 	i.IsUnready = c.IsUnready
+	i.IsStoppedAfterFailure = c.IsStoppedAfterFailure
 	i.Gate = c.Gate
 	i.Outcome = c.Outcome
 	i.Rollout = c.Rollout

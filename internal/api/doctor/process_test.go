@@ -39,6 +39,18 @@ func TestCureNamesRollback(t *testing.T) {
 	}
 }
 
+func TestAdviceQuotesName(t *testing.T) {
+	const name = "a$(b)"
+	got := Process(&process.Info{Group: name, Name: name, State: process.Fatal}, time.Now())
+	const want = "supervisorctl why 'a$(b)' shows more; supervisorctl start 'a$(b)' tries again"
+	if len(got) != 1 || got[0].Hint != want {
+		t.Errorf("got %+v, want the hint %s", got, want)
+	}
+	if got := WhyCommand(name); got != "supervisorctl why 'a$(b)'" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestForcedFailureBeginsWhenForced(t *testing.T) {
 	p := &cluster.ProcessView{Shown: process.Fatal, Reason: "no resource available", Forced: 1_700_000_000}
 	got := stateProblems(&cluster.View{}, &cluster.ApplicationView{}, p, time.Now())

@@ -38,7 +38,8 @@ type proof struct {
 // Record records a change of the state or the health of a process, whose previous state was from.
 func (l ProofLog) Record(i *process.Info, from process.State, spec *process.Spec, now time.Time) {
 	name := i.Namespec()
-	if i.Version == 0 && i.Rollout.Name == "" {
+	// A process of a set forgets its roll-out after a good run, which is just the run that proves its secrets.
+	if i.Version == 0 && i.Rollout.Name == "" && spec.Replica == nil {
 		delete(l, name)
 		return
 	}

@@ -67,6 +67,18 @@ func TestSecretStaysProvenAcrossDeploys(t *testing.T) {
 	}
 }
 
+func TestReplicaOfSetProvesSecret(t *testing.T) {
+	log, start := ProofLog{}, time.Now()
+	now, spec := start.Add(20*time.Minute), &process.Spec{Program: "api", Replica: &process.Replica{}}
+	log.Record(&process.Info{Group: "shop", Name: "api_0", Start: start, State: process.Stopping}, process.Running, spec, now)
+	log.Record(&process.Info{Group: "shop", Name: "api_0", Start: now, State: process.Backoff}, process.Starting, spec, now)
+	got := []Symptom{{Process: "shop:api_0", Secrets: []SecretChange{{Name: "DB", Time: start.Add(-time.Second)}}}}
+	log.Annotate(got)
+	if !got[0].Secrets[0].IsUnlikely {
+		t.Error("the secret is a suspect, although the replica has run with it for 20 minutes")
+	}
+}
+
 func TestRunningReplicaProvesSecret(t *testing.T) {
 	for name, tt := range map[string]struct {
 		// The good replica starts, and the other one fails, so long after the change of the secret.

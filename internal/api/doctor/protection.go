@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -72,7 +73,8 @@ func replacedFileProblem(name string, grant sandbox.Grant) Problem {
 		Check:    Protected,
 		Name:     name,
 		Problem:  grant.Path + " was created or replaced after its start, so " + grant.Option + " does not cover it",
-		Hint:     "supervisorctl restart " + name + "; to prevent this, name the file's folder in " + grant.Option,
+		Hint: "supervisorctl restart " + shellword.Quote(name) +
+			"; to prevent this, name the file's folder in " + grant.Option,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 const rejectedSecretsInstance = "rejected secrets"
@@ -36,7 +37,7 @@ func rejectedSecrets(v *cluster.View) (found []Problem) {
 			Problem: fmt.Sprintf("a restart has halted with the changed %s %s, and the next start will use %s",
 				noun, strings.Join(names, ", "), pronoun),
 			Hint: "secrets are never rolled back: correct the value or remove the cause, " +
-				"then run supervisorctl restart --rolling " + p.Name.String(),
+				"then run supervisorctl restart --rolling " + shellword.Quote(p.Name.String()),
 			Command: command,
 		})
 	}

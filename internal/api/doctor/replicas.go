@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -33,7 +34,8 @@ func sparedReplicas(v *cluster.View) (found []Problem) {
 					At:       r.Identifier,
 					Check:    Replicas,
 					Problem:  cluster.SparedReason,
-					Hint:     "repair or stop the replicas that supervisorctl apps " + p.Name.Group + " shows as down",
+					Hint: "repair or stop the replicas that supervisorctl apps " + shellword.Quote(p.Name.Group) +
+						" shows as down",
 				})
 			}
 		}
@@ -52,7 +54,8 @@ func missedRestarts(v *cluster.View) (found []Problem) {
 					At:       r.Identifier,
 					Check:    Replicas,
 					Problem:  cluster.MissedRestartReason,
-					Hint:     "if this lasts, run supervisorctl restart " + p.Name.String() + ", which names the obstacle",
+					Hint: "if this lasts, run supervisorctl restart " + shellword.Quote(p.Name.String()) +
+						", which names the obstacle",
 				})
 			}
 		}
@@ -72,7 +75,8 @@ func standIns(v *cluster.View) (found []Problem) {
 					At:       r.Identifier,
 					Check:    Replicas,
 					Problem:  "this copy is surplus, but " + r.Reason,
-					Hint:     "repair the replicas that supervisorctl apps " + p.Name.Group + " shows as down or unhealthy",
+					Hint: "repair the replicas that supervisorctl apps " + shellword.Quote(p.Name.Group) +
+						" shows as down or unhealthy",
 				})
 			}
 		}

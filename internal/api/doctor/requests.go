@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -42,7 +43,7 @@ func FailingRequests(program *cluster.ProgramView, f RequestFailures, facts Fact
 		Impact:   fmt.Sprintf("%d of the last %d requests at %s have failed", f.Failed, f.Requests, f.Node),
 		Evidence: f.Paths,
 		Hint:     "read the program's log; if the ingress itself sent 502, 503 or 504, the daemon's log says why",
-		Command:  "supervisorctl logs " + name,
+		Command:  "supervisorctl logs " + shellword.Quote(name),
 	}
 	if 2*f.Abandoned > f.Failed {
 		p.Problem = "its requests keep failing: visitors give up without a response"

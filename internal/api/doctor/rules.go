@@ -62,9 +62,20 @@ func InvalidRules(problems []rules.Problem, sets SetsFolder) (found []Problem) {
 	return found
 }
 
+// LastValidRulesInUse reports that a node has found errors in its rules files at startup, and uses earlier rules.
+func LastValidRulesInUse() Problem {
+	return Problem{
+		Severity: Warning,
+		Check:    Rules,
+		Problem:  "this node uses its last valid rules, because its rules files had errors when it started",
+		Hint:     "correct the files; then run supervisorctl reread_rules",
+		Instance: "last valid rules",
+	}
+}
+
 // IneffectiveRules is like ReviewRules, but also knows the programs of the other nodes. It omits doubtful findings.
 func IneffectiveRules(cfg *config.Config, set *rules.Set, v *cluster.View, sets SetsFolder) (found []Problem) {
-	if set == nil || !isMember(v.Self) {
+	if set == nil || !IsMember(v.Self) {
 		return nil
 	}
 	for _, f := range reviewGroups(cfg.Groups, set, inventoryOfView(v)) {

@@ -4,13 +4,14 @@ import (
 	"fmt"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // unspreadPrograms reports the programs whose replicas all run on one node, although another node could take one.
 func unspreadPrograms(v *cluster.View) (found []Problem) {
 	for _, p := range v.Programs {
 		if holder := soleHolder(p); holder != "" && p.IsUneven && !p.IsRollingOut {
-			hint := "spread them with supervisorctl rebalance " + p.Name.Group
+			hint := "spread them with supervisorctl rebalance " + shellword.Quote(p.Name.Group)
 			if p.Definition.Version > 0 {
 				hint = "if they share local files, such as a SQLite database, set sticky=true; otherwise " + hint
 			}

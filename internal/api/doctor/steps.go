@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/plan"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -19,7 +20,7 @@ func AdviseOnSteps(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pro
 	if !app.Rules.Managed || !p.FollowsSequence() {
 		return ""
 	}
-	if !p.Desired && !slices.ContainsFunc(app.Processes, isStep) { // This case is worth no decision.
+	if !p.Desired && !slices.ContainsFunc(app.Processes, (*cluster.ProcessView).IsStep) { // This case is worth no decision.
 		return ""
 	}
 	v = v.WithVerdicts()
@@ -52,7 +53,8 @@ func AdviseOnSteps(v *cluster.View, app *cluster.ApplicationView, p *cluster.Pro
 }
 
 func adviseApplicationStart(app *cluster.ApplicationView) string {
-	return "supervisorctl start " + app.Name + " starts the rest of the application in order, but can repeat finished steps"
+	return "supervisorctl start " + shellword.Quote(app.Name) +
+		" starts the rest of the application in order, but can repeat finished steps"
 }
 
 // startsByItself reports whether a process will start without a user. A deferred start may wait for a failed process.
@@ -74,15 +76,11 @@ func awaitsStep(v *cluster.View, verdict plan.Verdict) bool {
 // succeed, or nil.
 func findUnfinishedStep(v *cluster.View, app *cluster.ApplicationView, before int) (first *cluster.ProcessView) {
 	for _, p := range app.Processes {
-		if isStep(p) && p.Rules.StartSequence < before && isUnfinished(v.Verdict(p)) {
+		if p.IsStep() && p.Rules.StartSequence < before && isUnfinished(v.Verdict(p)) {
 			first, before = p, p.Rules.StartSequence
 		}
 	}
 	return first
-}
-
-func isStep(p *cluster.ProcessView) bool {
-	return p.Rules.WaitExit && p.Rules.StartSequence > 0 && p.FollowsSequence()
 }
 
 // isUnfinished reports whether the later programs still need the step that a verdict is about. They need no step that
@@ -103,7 +101,8 @@ func isUnfinished(verdict plan.Verdict) bool {
 }
 
 // correctRetryHints changes the problems of a failed process, whose usual advice is another start of that process. That
-// start is wrong behind a step, and is not enough for a step that has left later programs down.
+// start is wrong behind a step, and is not enough for a step that has left later programs down. If the cluster's own
+// start waits for another process or is halted by it, the problem names that process.
 func correctRetryHints(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, found []Problem) {
 	if !slices.ContainsFunc(found, isFailedState) {
 		return
@@ -112,6 +111,9 @@ func correctRetryHints(v *cluster.View, app *cluster.ApplicationView, p *cluster
 	m, _ := v.MissingProcess(app, p)
 	for i := range found {
 		problem := &found[i]
+		if isFailedState(*problem) && (isQueuedBehindProcess(m) || isHaltedByProcess(m)) {
+			problem.Problem += "; " + m.Verdict.String()
+		}
 		switch {
 		case !isFailedState(*problem):
 		case advice != "":
@@ -119,10 +121,22 @@ func correctRetryHints(v *cluster.View, app *cluster.ApplicationView, p *cluster
 			if m.Kind == cluster.MissingStep && p.Detail == "" { // The detail of a refused start already names the step.
 				problem.Problem += "; " + m.Reason
 			}
+		case isQueuedBehindProcess(m):
+			problem.Hint = Advise(m.Verdict)
 		case problem.Rollback == "" && !startsByItself(m.Verdict) && leavesSequenceUnfinished(app, p):
 			problem.Hint = WhyCommand(problem.Name) + " shows more; once the cause is removed, " + adviseApplicationStart(app)
 		}
 	}
+}
+
+// isQueuedBehindProcess reports whether the cluster starts a missing process as soon as another one is ready.
+func isQueuedBehindProcess(m cluster.Missing) bool {
+	return m.Kind == cluster.MissingQueued && m.Verdict.Blocker != nil
+}
+
+// isHaltedByProcess reports whether a required earlier process keeps down a missing process that has not failed itself.
+func isHaltedByProcess(m cluster.Missing) bool {
+	return m.Verdict.Reason == plan.Halted && m.Kind != cluster.MissingFailed
 }
 
 // leavesSequenceUnfinished reports whether p is a step of an application with a start_sequence, and a later process
@@ -131,5 +145,5 @@ func leavesSequenceUnfinished(app *cluster.ApplicationView, p *cluster.ProcessVi
 	isLeftDown := func(later *cluster.ProcessView) bool {
 		return later.Rules.StartSequence > p.Rules.StartSequence && later.Desired && later.State != process.Running
 	}
-	return app.Rules.StartSequence > 0 && isStep(p) && slices.ContainsFunc(app.Processes, isLeftDown)
+	return app.Rules.StartSequence > 0 && p.IsStep() && slices.ContainsFunc(app.Processes, isLeftDown)
 }

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/lib/disk"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
+	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -109,9 +111,6 @@ func (in *incident) addSuspect(p *Problem) {
 	if deploy != nil && latest != deploy {
 		p.Hint += "; a less likely cause is that " + deploy.Summary
 	}
-	if secrets := in.changedSecrets(p, deploy); secrets != nil && (latest == nil || latest.Kind != ChangeSecret) {
-		p.Hint += "; a less likely cause is the change of the secret " + secrets[len(secrets)-1].Name
-	}
 }
 
 // hasWorked reports whether the failing version has demonstrably worked. The proof lasts as long as the problem, even
@@ -127,7 +126,7 @@ func (in *incident) hasWorked(p *Problem) bool {
 
 // adviseLogs returns the advice for a problem that a rollback is unlikely to cure, for the given reason.
 func adviseLogs(p *Problem, reason string) (command, hint string) {
-	command = "supervisorctl logs " + p.Name
+	command = "supervisorctl logs " + shellword.Quote(p.Name)
 	return command, reason + ", so the cause may be elsewhere, such as in a database; " + command + " may show it"
 }
 
@@ -165,9 +164,9 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 		s.Summary = fmt.Sprintf("%s was rolled back to version %d%s", in.name.Group, version.Number, byUser(r.By.User))
 		s.secretsAfter = time.UnixMicro(r.FromClock) // The code is old, but it has got the new secrets.
 	case version.Replaces == 0, !r.Phase.Ended(): // During a roll-out, a rollback would cancel it instead.
-	case slices.ContainsFunc(p.Evidence, namesFullDisk):
+	case slices.ContainsFunc(p.Evidence, disk.NamesNoSpace):
 		p.Rollback = ""
-		s.command = "supervisorctl logs " + p.Name
+		s.command = "supervisorctl logs " + shellword.Quote(p.Name)
 		s.hint = "its output says that a disk was full, which a rollback does not cure: make sure that there is free space"
 	case p.ProvenVersion != 0:
 		s.command, s.hint = adviseLogs(p, r.Subject.Title(version)+" has worked before")
@@ -177,7 +176,7 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 	case r.IsRollback && r.To.Number == version.Replaces && r.StartedNodes > 0 && r.FromClock <= r.Clock:
 		s.command, s.hint = adviseLogs(p, r.Subject.Title(r.To)+" has failed too")
 	default:
-		s.command = "supervisorctl rollback " + in.name.Group
+		s.command = "supervisorctl rollback " + shellword.Quote(in.name.Group)
 		if r.IsWithdrawn() { // After a failed deploy, the command needs the number.
 			s.command += fmt.Sprintf(" %d", version.Replaces)
 		}
@@ -206,28 +205,39 @@ func suspectMigration(r *rollout.Rollout, onset time.Time) *suspect {
 	}
 }
 
-// namesFullDisk reports whether a line of a program's output has the system's text for a full disk.
-func namesFullDisk(line string) bool {
-	return strings.Contains(strings.ToLower(line), syscall.ENOSPC.Error())
-}
-
 // lastFailedStart returns the start of the latest run that has failed. The incident must have a symptom.
 func (in *incident) lastFailedStart() time.Time {
 	return slices.MaxFunc(in.symptoms, func(a, b Symptom) int { return a.Started.Compare(b.Started) }).Started
 }
 
-// changedSecrets returns the secrets that have changed after the deploy, which may be nil, and that a failed run has
-// got. The latest comes last.
+// changedSecrets returns the secrets that have changed after the deploy or the set with which the failures began, and
+// that a failed run has got. The deploy may be nil. The latest comes last.
 func (in *incident) changedSecrets(p *Problem, deploy *suspect) (changes []SecretChange) {
-	if len(in.symptoms) == 0 || p.Check == Leak {
+	if len(in.symptoms) == 0 || p.Check == Leak || !in.program.Definition.GetsSecrets() {
 		return nil
 	}
+	var after time.Time
+	if deploy != nil {
+		after = deploy.secretsAfter
+	} else if p.Rollback != "" && in.program.Definition.IsInSet { // The failures began with the roll-out of a set.
+		after = in.facts.lastSetTime()
+	}
 	for _, c := range slices.Backward(in.symptoms[0].Secrets) {
-		if c.Time.Before(in.lastFailedStart()) && (deploy == nil || c.Time.After(deploy.secretsAfter)) {
+		if c.Time.Before(in.lastFailedStart()) && c.Time.After(after) {
 			changes = append(changes, c)
 		}
 	}
 	return changes
+}
+
+// lastSetTime returns when the latest successful roll-out of a set was committed, or the zero time.
+func (f *Facts) lastSetTime() (last time.Time) {
+	for _, r := range f.Rollouts {
+		if r.Subject.Kind() == rollout.Set && r.Phase == rollout.Done {
+			last = timespec.Later(last, time.UnixMicro(r.Clock))
+		}
+	}
+	return last
 }
 
 // suspectSecret returns the changed secrets with which the failures began, or which the output names.
@@ -253,9 +263,9 @@ func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
 	if i := slices.IndexFunc(names, func(name string) bool { return strings.Contains(output, name) }); i >= 0 {
 		name = names[i]
 	}
-	restart := "supervisorctl restart --rolling " + p.Name
+	restart := "supervisorctl restart --rolling " + shellword.Quote(p.Name)
 	if in.program.Options.IsJob {
-		restart = "supervisorctl start " + p.Name
+		restart = "supervisorctl start " + shellword.Quote(p.Name)
 	}
 	s.command = "supervisorctl secret set " + in.name.Group + " " + name
 	s.hint = "correct the secret with " + s.command + ", then run " + restart
@@ -282,7 +292,7 @@ func (in *incident) suspectScale(p *Problem) *suspect {
 	summary := p.Name + " was scaled to " + scale.Value + byUser(scale.By.User)
 	return &suspect{
 		Change:  Change{Kind: ChangeScale, Time: at, Summary: summary},
-		command: fmt.Sprintf("supervisorctl scale %s=%d", p.Name, count),
+		command: fmt.Sprintf("supervisorctl scale %s=%d", shellword.Quote(p.Name), count),
 		hint:    p.Hint,
 	}
 }

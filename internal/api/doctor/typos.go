@@ -1,24 +1,15 @@
 package doctor
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
 )
 
-// Typos reports the unknown options and sections for which "supvisors check" has a correction. Other unknown names may
-// be meant for another tool that reads the same files.
+// Typos reports the unknown options and sections for which "supvisors check" has a correction. It leaves out the files
+// of apps, whose deploy prints them.
 func Typos(cfg *config.Config, sets SetsFolder) (found []Problem) {
-	unknown := slices.DeleteFunc(slices.Clone(cfg.Warnings), func(w config.Problem) bool { return !mayBeTypo(w) })
-	if len(unknown) == 0 {
-		return nil
-	}
-	_, explained := lint.Explain(cfg.Document(), cfg.Here, lint.Machine{}, nil, unknown)
-	for _, w := range explained {
-		if hasCorrection := !slices.Contains(unknown, w); !hasCorrection {
+	for _, w := range lint.Typos(cfg) {
+		if appOfFile(w.Pos.File) != "" {
 			continue
 		}
 		hint := "the daemon ignores it; correct the file, and supervisorctl plan shows what that changes"
@@ -34,12 +25,4 @@ func Typos(cfg *config.Config, sets SetsFolder) (found []Problem) {
 		})
 	}
 	return found
-}
-
-// mayBeTypo selects the warnings about unknown names. It leaves out the files of apps, whose deploy prints them.
-func mayBeTypo(w config.Problem) bool {
-	isUnknown := w.Kind == ini.KindUnknownOption || w.Kind == ini.KindUnknownSection
-	// The event listener supervisord-dependent-startup reads its options from the sections of programs.
-	isForListener := strings.HasPrefix(w.Key, "dependent_startup")
-	return isUnknown && !isForListener && appOfFile(w.Pos.File) == ""
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -29,7 +30,7 @@ func UnappliedGroups(plan []supervisor.Planned) (found []Problem) {
 
 // unappliedGroup returns the warning for the steps of one group. It names options, but no values, which may be secret.
 func unappliedGroup(group string, steps []supervisor.Planned) Problem {
-	p := Problem{Severity: Warning, Check: Changed, Hint: "supervisorctl update " + group}
+	p := Problem{Severity: Warning, Check: Changed, Hint: "supervisorctl update " + shellword.Quote(group)}
 	p.Name = process.Namespec{Group: group}.String()
 	if len(steps) == 1 {
 		p.Name = steps[0].Namespec.String()
@@ -86,7 +87,7 @@ func UnappliedDaemonOptions(launch config.Launch, running, fresh *config.Config)
 		switch {
 		case isLaunchOption && option.Section == "supervisord":
 		case option.Key == "core_identifiers":
-			warn("core_identifiers was changed: the change applies to the QUORUM voters after reread, "+
+			warn("core_identifiers was changed: the change applies to the voters after reread, "+
 				"and to the election of the Master after a restart of supervisord",
 				"run supervisorctl reread on all nodes, then reload them one at a time")
 		default:

@@ -8,25 +8,21 @@ import (
 )
 
 // compareBuilds returns a text that lists which nodes run which build, and reports whether the builds differ.
-// Two builds can have the same version, so the commits are compared too. A build with an unknown commit only
-// counts as different from a build that is too old to report any commit.
+// Two builds can have the same version, so the commits are compared too. A build with an unknown commit
+// differs from no other.
 func compareBuilds(v *cluster.View, peers Peers) (text string, differ bool) {
 	if text, differ := compareValues(v, peers.Versions); differ {
 		return text, true
 	}
 	builds := map[string]string{}
 	for identifier, commit := range peers.Commits {
-		if commit == "" {
-			commit = "commit 6b3611c or earlier"
-		} else if commit != peers.UnknownCommit {
+		if commit != peers.UnknownCommit {
 			commit = "commit " + commit
 		}
 		builds[identifier] = peers.Versions[identifier] + " (" + commit + ")"
 	}
 	commits := slices.Compact(slices.Sorted(maps.Values(peers.Commits)))
-	if !slices.Contains(commits, "") {
-		commits = slices.DeleteFunc(commits, func(commit string) bool { return commit == peers.UnknownCommit })
-	}
+	commits = slices.DeleteFunc(commits, func(commit string) bool { return commit == peers.UnknownCommit })
 	text, _ = compareValues(v, builds)
 	return text, len(commits) > 1
 }

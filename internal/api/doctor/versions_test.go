@@ -18,10 +18,6 @@ func TestBuildsWithOneVersion(t *testing.T) {
 			name: "two commits", first: "abc", second: "def",
 			want: []string{prefix + "1.0 (commit abc) on n1; 1.0 (commit def) on n2"},
 		},
-		{
-			name: "the earlier release", first: unknown,
-			want: []string{prefix + "1.0 (commit 6b3611c or earlier) on n2; 1.0 (unknown commit) on n1"},
-		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -43,7 +43,6 @@ func TestDrainSkipsViewsOfEarlierAttempts(t *testing.T) {
 		},
 		"own failure":   {attempt: 2, drains: []*cluster.Drain{{Attempt: 1}, {Attempt: 2, FailedSpares: failures}}},
 		"later attempt": {attempt: 2, drains: []*cluster.Drain{{Attempt: 1}, {Attempt: 3}}},
-		"release 0.4":   {attempt: 0, drains: []*cluster.Drain{nil, {}}},
 	} {
 		world.respond = func() (any, error) {
 			return []any{rpc.Map{{Name: "attempt", Value: c.attempt}}}, nil

@@ -6,6 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 )
 
 // Deps holds the dependencies of the methods that drain and remove nodes.
@@ -19,8 +20,6 @@ type Deps struct {
 	Voters     Voters
 	AppData    AppData
 	Rollouts   Rollouts
-	// AuthorityHolders returns the nicks of the nodes that have the key of the cluster's authority.
-	AuthorityHolders func() []string
 	// WarnAboutPages returns a warning for each bad front page of the replicas that have moved.
 	WarnAboutPages func(ctx context.Context, moved []ops.ProcessChange) []string
 	// AdviseOnConflict returns a sentence to append to the failure of a replica beside its spare, or "".
@@ -42,19 +41,34 @@ type Membership interface {
 	// a replica moves even if its successor fails.
 	Drain(ctx context.Context, isForced bool) (processes []string, attempt int, err error)
 	// Undrain lets the cluster start processes on this node again. If the node has left the cluster, it
-	// rejoins.
+	// rejoins, unless its certificate is revoked.
 	Undrain(ctx context.Context) error
 	// Leave removes this node from its cluster permanently.
 	Leave(ctx context.Context) error
 	// HandOverAuthority ensures that the key of the cluster's authority outlasts the removal of a running node.
 	HandOverAuthority(ctx context.Context, identifier string) error
-	// ReleaseAuthority deletes that key from this node after Leave, provided that a member has it.
-	ReleaseAuthority(ctx context.Context)
-	// RemovalWarnings says what a removed node keeps, and what to do next. wasHolder is true if it had that key.
-	RemovalWarnings(nick string, wasHolder bool) []string
+	// CheckLeave returns an error if no member could revoke the certificate of this node.
+	CheckLeave() error
+	// RevokeSelf follows Leave. It revokes the certificate of this node, stops what the cluster gave it, and erases the
+	// cluster's keys and secrets. The warnings say what the node keeps. isAskedByPeer leaves it to the calling node to
+	// publish the revocation, because that closes the connection of the call.
+	RevokeSelf(ctx context.Context, isAskedByPeer bool) (warnings []string)
+	// Revoke revokes the certificate of another node, after Voters.RetireVoter. The warnings say what that node keeps.
+	Revoke(ctx context.Context, n RemovedNode) (warnings []string, err error)
+	// FindRemoved is like [certs.Shared.FindRemoved]. It finds nothing in a cluster without certificates.
+	FindRemoved(name string) (removed certs.Member, isRevoked bool)
 	// Watch returns a channel that delivers the cluster view after changes. Calling end cancels the
 	// subscription.
 	Watch() (views <-chan *cluster.View, end func())
+}
+
+// RemovedNode describes a node to Membership.Revoke.
+type RemovedNode struct {
+	Nick string
+	// Protocol is the protocol number that the node has last announced, or 0 if this daemon has not seen the node.
+	Protocol int
+	// HasLeft is true if the node has carried out its removal, and false if it was absent.
+	HasLeft bool
 }
 
 // Voters protects the majority of the nodes that vote on leases.

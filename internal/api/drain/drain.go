@@ -14,8 +14,10 @@ import (
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/lib/transit"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -41,6 +43,13 @@ func Methods(deps Deps) []rpc.Method {
 	force := param.ForceSpare
 	force.Optional = true
 	force.Default = false
+	repeatSteps := rpc.Param{
+		Name:     "repeat_steps",
+		Kind:     rpc.Boolean,
+		Optional: true,
+		Default:  false,
+		Doc:      "continue even if the moves repeat a finished step that has no step_scope",
+	}
 	result := rpc.Result{
 		Kind: rpc.Array,
 		Doc:  "for each node, its state and the locations of its processes, or an error",
@@ -52,15 +61,15 @@ func Methods(deps Deps) []rpc.Method {
 			Doc: "Move managed processes off the given nodes, and start none there until ops.undrain. " +
 				"A process stays if no other node can run it.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{nodes, param.Wait, force},
+			Params: []rpc.Param{nodes, param.Wait, force, repeatSteps},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				// When the Master drains this node, it calls this method here without waiting. This node must handle
 				// that call itself, and must not delegate it back to the Master.
 				if a.Bool(1) && d.deps.Nodes.HasHiddenNodes(ctx) || d.deps.Nodes.SelectsHiddenNode(a.String(0)) {
-					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.drain", a...)
+					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.drain", d.argsForMaster(a)...)
 				}
-				return d.drain(ctx, a.String(0), a.Bool(1), a.Bool(2))
+				return d.drain(ctx, a.String(0), a.Bool(1), a.Bool(2), a.Bool(3))
 			},
 		},
 		{
@@ -73,53 +82,59 @@ func Methods(deps Deps) []rpc.Method {
 				if d.deps.Nodes.SelectsHiddenNode(a.String(0)) {
 					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.undrain", a...)
 				}
-				return d.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return d.undrain(ctx, t) })
+				return d.undrainNodes(ctx, a.String(0))
 			},
 		},
 		{
 			Name: "ops.remove_node",
-			Doc: "Remove nodes from the cluster permanently, after their managed processes have moved. " +
-				"A lost node is removed from the member list of every node.",
+			Doc: "Remove nodes from the cluster permanently, after their managed processes have moved, and revoke their " +
+				"certificates. A lost node is removed from the member list of every node.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{nodes},
+			Params: []rpc.Param{nodes, repeatSteps},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if d.deps.Nodes.SelectsHiddenNode(a.String(0)) {
-					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.remove_node", a...)
+					return topology.Delegate[[]ops.NodeChange](ctx, d.deps.Nodes, "ops.remove_node", d.argsForMaster(a)...)
 				}
-				return d.eachNode(a.String(0), func(t topology.Target) ops.NodeChange { return d.removeNode(ctx, t) })
+				return d.removeNodes(ctx, a.String(0), a.Bool(1))
 			},
 		},
 	}
 }
 
-// eachNode calls do for each selected node in turn and collects the outcomes.
-func (d *drainer) eachNode(selection string, do func(topology.Target) ops.NodeChange) (any, error) {
+// undrainNodes undrains each selected node in turn and collects the outcomes.
+func (d *drainer) undrainNodes(ctx context.Context, selection string) (any, error) {
 	nodes, err := d.deps.Nodes.SelectNodes(selection)
 	if err != nil {
+		if removed, _ := d.deps.Membership.FindRemoved(selection); removed.IsFinal {
+			return []ops.NodeChange{failedChange(topology.Target{Name: removed.Nick}, certs.ErrRemoved)}, nil
+		}
 		return nil, err
 	}
 	changes := []ops.NodeChange{}
 	for _, t := range nodes {
-		changes = append(changes, do(t))
+		changes = append(changes, d.failIfUnsaved(ctx, t, d.undrain(ctx, t)))
 	}
 	return changes, nil
 }
 
 // drain marks all selected nodes as draining before it waits for any of them, so that no process moves to a
 // node that is about to be drained.
-func (d *drainer) drain(ctx context.Context, selection string, wait, isForced bool) (any, error) {
+func (d *drainer) drain(ctx context.Context, selection string, wait, isForced, mayRepeatSteps bool) (any, error) {
 	nodes, err := d.deps.Nodes.SelectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
 	changes := make([]ops.NodeChange, len(nodes))
-	begun := make([]begunDrain, len(nodes))
-	// The prediction comes first, because a move that is under way would distort it.
-	var repeats []string
-	if !d.isStepOfPeer(ctx, selection, wait) {
-		repeats = d.warnOfRepeatedSteps(ctx, nodes...)
+	if !mayRepeatSteps && !d.isStepOfPeer(ctx, selection, wait) {
+		if refusal := d.checkRepeats(ctx, "drain", nodes...); refusal != nil {
+			for i, t := range nodes {
+				changes[i] = failedChange(t, refusal)
+			}
+			return changes, nil
+		}
 	}
+	begun := make([]begunDrain, len(nodes))
 	for i, t := range nodes {
 		begun[i], err = d.beginDrain(ctx, t, isForced)
 		if err != nil {
@@ -135,13 +150,32 @@ func (d *drainer) drain(ctx context.Context, selection string, wait, isForced bo
 		} else {
 			changes[i] = d.predictDrain(ctx, t, begun[i])
 		}
-		changes[i].Warnings = slices.Concat(changes[i].Warnings, begun[i].warnings, repeats)
-		repeats = nil // These warnings are about the whole command, so only one node reports them.
+		changes[i].Warnings = slices.Concat(changes[i].Warnings, begun[i].warnings)
 	}
 	if !d.isStepOfPeer(ctx, selection, wait) {
 		d.warnOfReboot(changes)
+		for i, t := range nodes {
+			changes[i] = d.failIfUnsaved(ctx, t, changes[i])
+		}
 	}
 	return changes, ctx.Err()
+}
+
+// failIfUnsaved adds an error to a successful change if the node could not write its drain, or the end of it, to disk.
+func (d *drainer) failIfUnsaved(ctx context.Context, t topology.Target, change ops.NodeChange) ops.NodeChange {
+	if change.Error != "" {
+		return change
+	}
+	ctx, cancel := transit.WithTimeout(ctx, ops.SurveyTimeout)
+	defer cancel()
+	for _, answer := range d.deps.Nodes.CallNodes(ctx, []topology.Target{t}, ops.UnsavedMethod) {
+		var unsaved ops.Unsaved
+		err := rpc.Assign(&unsaved, answer.Value)
+		if err == nil && slices.Contains(unsaved.Changes, ops.Change{Kind: ops.ChangeOfDrain}) {
+			change.Error = ops.DescribeUnsaved(unsaved.Node)
+		}
+	}
+	return change
 }
 
 // isStepOfPeer reports whether a call of ops.drain comes from beginDrain on another node. Only the calling node knows
@@ -171,7 +205,7 @@ func (d *drainer) warnOfReboot(changes []ops.NodeChange) {
 func failedChange(t topology.Target, err error) ops.NodeChange {
 	text := err.Error()
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
-		text = strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
+		text = fault.Detail()
 	}
 	return ops.NodeChange{Node: t.Name, Processes: []ops.ProcessChange{}, Error: text}
 }
@@ -188,11 +222,7 @@ func (d *drainer) beginDrain(ctx context.Context, t topology.Target, isForced bo
 		}
 		return begun, err
 	}
-	args := []any{false}
-	if isForced { // Earlier releases lack the parameter.
-		args = append(args, true)
-	}
-	change, err := d.changeRemoteNode(ctx, t, "ops.drain", args...)
+	change, err := d.changeRemoteNode(ctx, t, "ops.drain", false, isForced)
 	for _, p := range change.Processes {
 		begun.names = append(begun.names, p.Name)
 	}
@@ -224,7 +254,7 @@ func (d *drainer) checkDrainKeepsData(ctx context.Context, isForced bool) (warni
 		return append(reasons, warnings...), nil
 	}
 	return nil, fmt.Errorf("the node was not drained, because %s; supervisorctl drain %s --force leaves the data behind",
-		strings.Join(reasons, "; "), v.Self.Nick)
+		strings.Join(reasons, "; "), shellword.Quote(v.Self.Nick))
 }
 
 // listDepartingApps returns the apps that would run on other nodes after a drain of this one: those with a replica that
@@ -252,9 +282,7 @@ func (d *drainer) changeRemoteNode(ctx context.Context, t topology.Target, metho
 			"or call this command on the node itself if it has left the cluster")}
 	}
 	value, err := d.deps.Cluster.Call(ctx, t.Identifier, method, append([]any{pattern.Quote(t.Identifier)}, args...)...)
-	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
-		err = errors.New("its release of supvisors does not support this command; upgrade it first")
-	} else if err != nil && !ok {
+	if _, isFault := errors.AsType[*rpc.Fault](err); err != nil && !isFault {
 		err = unansweredError{error: err}
 	}
 	var changes []ops.NodeChange
@@ -306,8 +334,16 @@ func (d *drainer) predictBegunMove(ctx context.Context, t topology.Target, locat
 	return ""
 }
 
-// notMovedReason is the reason for a process that could leave a drained node, but is still there.
-const notMovedReason = "the Master has not moved it yet"
+const (
+	// notMovedReason is the reason for a process that could leave a drained node, but is still there.
+	notMovedReason = "the Master has not moved it yet"
+	// undrainedReason is the error of a drain that was cancelled.
+	undrainedReason = "a user has undrained it meanwhile"
+)
+
+func isUndrained(n *cluster.InstanceView) bool {
+	return n.State == cluster.InstanceRunning && n.Drain == nil && n.Availability < cluster.Draining
+}
 
 // awaitDrain waits until all processes that can move have left the node, and returns the outcome.
 func (d *drainer) awaitDrain(ctx context.Context, t topology.Target, begun begunDrain) ops.NodeChange {
@@ -317,6 +353,9 @@ func (d *drainer) awaitDrain(ctx context.Context, t topology.Target, begun begun
 	change := ops.NodeChange{Node: t.Name, State: nodeDrained}
 	if err := node.WaitDrain(ctx, views, t.Identifier); err != nil {
 		change.State, change.Error = nodeDraining, err.Error()
+	}
+	if n := d.deps.Cluster.View().Instance(t.Identifier); n != nil && isUndrained(n) {
+		return ops.NodeChange{Node: t.Name, State: nodeServing, Processes: []ops.ProcessChange{}, Error: undrainedReason}
 	}
 	change.Processes = d.locateMoved(ctx, t, begun.names)
 	for i, p := range change.Processes {

@@ -12,6 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/topology"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // describeWaitingApps returns a warning for each app whose data is on a node that is down.
@@ -47,9 +49,11 @@ func describeAssignedProcesses(v *cluster.View, identifier string) (warnings []s
 // adviseStart says how a process with @ or # gets one of the remaining nodes.
 func adviseStart(p *cluster.ProcessView) string {
 	if p.Rules.Identifiers.At {
-		return fmt.Sprintf("if an allowed node has no process of its program, run supervisorctl start %s", p.Namespec)
+		return fmt.Sprintf("if an allowed node has no process of its program, run supervisorctl start %s",
+			shellword.Quote(p.Namespec.String()))
 	}
-	return fmt.Sprintf("to start it on a remaining node, run supervisorctl start %s", p.Namespec)
+	return fmt.Sprintf("to start it on a remaining node, run supervisorctl start %s",
+		shellword.Quote(p.Namespec.String()))
 }
 
 // warnOfLogins returns the warning for the clients of a removed node. A login string has a fixed list of nodes.
@@ -58,26 +62,60 @@ func warnOfLogins(nick string) string {
 		"renew each with supervisorctl token revoke NAME, then token create NAME --login"
 }
 
+// removeNodes removes the selected nodes one after the other, and this node last. Once the removal of a remaining node
+// would repeat a step, it removes only the nodes that are down, unless mayRepeatSteps is true.
+func (d *drainer) removeNodes(ctx context.Context, selection string, mayRepeatSteps bool) (any, error) {
+	nodes, err := d.deps.Nodes.SelectNodes(selection)
+	if err != nil {
+		// The cluster has forgotten a node whose removal was interrupted, or was made by an earlier release.
+		removed, isRevoked := d.deps.Membership.FindRemoved(selection)
+		if removed.Removed && !isRevoked {
+			t := topology.Target{Identifier: removed.Identifier, Name: removed.Nick}
+			return []ops.NodeChange{d.revokeAbsentNode(ctx, t, RemovedNode{Nick: removed.Nick})}, nil
+		}
+		return nil, err
+	}
+	self := d.deps.Cluster.View().Self.Identifier
+	if i := slices.IndexFunc(nodes, func(t topology.Target) bool { return t.Identifier == self }); i >= 0 {
+		nodes = slices.Concat(nodes[:i], nodes[i+1:], nodes[i:i+1])
+	}
+	changes := make([]ops.NodeChange, len(nodes))
+	var refusal error
+	for i, t := range nodes {
+		if refusal == nil && !mayRepeatSteps {
+			refusal = d.checkRemovals(ctx, nodes[i:])
+		}
+		if refusal != nil && !d.isDown(ctx, t) {
+			changes[i] = failedChange(t, refusal)
+		} else {
+			changes[i] = d.removeNode(ctx, t)
+		}
+	}
+	return changes, nil
+}
+
 // removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
-// down is deleted from the member lists of the other nodes.
+// down is deleted from the member lists of the other nodes. In both cases, its certificate is revoked.
 func (d *drainer) removeNode(ctx context.Context, t topology.Target) ops.NodeChange {
 	view := d.deps.Cluster.View()
 	n := view.Instance(t.Identifier)
 	if n == nil {
 		return ops.NodeChange{Node: t.Name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
 	}
-	wasHolder := slices.Contains(d.deps.AuthorityHolders(), n.Nick)
 	if n != view.Self && n.State != cluster.InstanceRunning {
-		return d.removeAbsentNode(ctx, t, n.Nick)
+		return d.removeAbsentNode(ctx, t, n)
 	}
-	if err := d.deps.Membership.HandOverAuthority(ctx, t.Identifier); err != nil {
+	err := d.deps.Membership.HandOverAuthority(ctx, t.Identifier)
+	if err == nil && n == view.Self {
+		err = d.deps.Membership.CheckLeave()
+	}
+	if err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
-	repeats := d.warnOfRepeatedSteps(ctx, t)
 	begun, err := d.beginDrain(ctx, t, false)
 	if _, isUnanswered := errors.AsType[unansweredError](err); isUnanswered {
 		if d.awaitLoss(ctx, t) {
-			return d.removeAbsentNode(ctx, t, n.Nick)
+			return d.removeAbsentNode(ctx, t, n)
 		}
 		err = fmt.Errorf("%w; it does not count as lost, so it is not removed: "+
 			"check it with supervisorctl nodes, and repeat the command", err)
@@ -86,36 +124,27 @@ func (d *drainer) removeNode(ctx context.Context, t topology.Target) ops.NodeCha
 		return failedChange(t, err)
 	}
 	change := d.awaitDrain(ctx, t, begun)
-	change.Warnings = slices.Concat(change.Warnings, begun.warnings, repeats)
+	change.Warnings = slices.Concat(change.Warnings, begun.warnings)
 	if change.Error == "" && change.State != nodeDrained {
 		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere; " +
-			"it stays drained until you run supervisorctl undrain " + n.Nick
+			"it stays drained until you run supervisorctl undrain " + shellword.Quote(n.Nick)
 	}
 	if change.Error != "" {
 		return change
 	}
+	var warnings []string
 	if n == view.Self {
-		if err := d.deps.Rollouts.HandOverVersions(ctx); err != nil {
-			change.Error = err.Error()
-			return change
-		}
-	}
-	var remote ops.NodeChange
-	if n == view.Self {
-		err = d.leaveCluster(ctx, n.Nick)
+		warnings, err = d.leaveCluster(ctx, n.Nick)
 	} else {
-		remote, err = d.changeRemoteNode(ctx, t, "ops.remove_node")
-		change.Warnings = append(change.Warnings, remote.Warnings...)
+		warnings, err = d.askToLeave(ctx, t, n)
 	}
 	if err != nil {
 		change.Error = err.Error()
 		return change
 	}
 	change.State = nodeRemoved
-	if len(remote.Warnings) == 0 {
-		change.Warnings = append(change.Warnings, d.deps.Membership.RemovalWarnings(n.Nick, wasHolder)...)
-	}
-	if warning := warnOfLogins(n.Nick); !slices.Contains(remote.Warnings, warning) {
+	change.Warnings = append(change.Warnings, warnings...)
+	if warning := warnOfLogins(n.Nick); !slices.Contains(warnings, warning) {
 		change.Warnings = append(change.Warnings, warning)
 	}
 	isOnlyEntry := n == view.Self && len(d.deps.Options.Instances) <= 1
@@ -126,22 +155,45 @@ func (d *drainer) removeNode(ctx context.Context, t topology.Target) ops.NodeCha
 }
 
 // removeAbsentNode deletes a node that is down from the member lists.
-func (d *drainer) removeAbsentNode(ctx context.Context, t topology.Target, nick string) ops.NodeChange {
+func (d *drainer) removeAbsentNode(ctx context.Context, t topology.Target, n *cluster.InstanceView) ops.NodeChange {
 	if d.isInSupvisorsList(t) {
 		return failedChange(t, errors.New(removeFromListHint))
 	}
 	view := d.deps.Cluster.View()
-	wasHolder := slices.Contains(d.deps.AuthorityHolders(), nick)
 	if _, err := d.deps.Cluster.Ask(ctx, cluster.ForgetInstance{Identifier: t.Identifier}); err != nil {
 		return failedChange(t, err)
 	}
-	if err := d.deps.Voters.RetireVoter(ctx, nick); err != nil {
+	if err := d.deps.Voters.RetireVoter(ctx, n.Nick); err != nil {
 		return failedChange(t, err)
 	}
-	warnings := append(d.deps.Membership.RemovalWarnings(nick, wasHolder), describeWaitingApps(view, nick)...)
-	warnings = append(warnings, describeAssignedProcesses(view, t.Identifier)...)
-	warnings = append(warnings, warnOfLogins(nick))
+	warnings := append(describeWaitingApps(view, n.Nick), describeAssignedProcesses(view, t.Identifier)...)
+	return d.revokeAbsentNode(ctx, t, RemovedNode{Nick: n.Nick, Protocol: n.Modes.Protocol}, warnings...)
+}
+
+// revokeAbsentNode is the last step of the removal of a node that has not left by itself. It adds the given warnings to
+// its own.
+func (d *drainer) revokeAbsentNode(ctx context.Context, t topology.Target, n RemovedNode, more ...string) ops.NodeChange {
+	warnings, err := d.deps.Membership.Revoke(context.WithoutCancel(ctx), n)
+	if err != nil {
+		return failedChange(t, err)
+	}
+	warnings = slices.Concat(warnings, more, []string{warnOfLogins(n.Nick)})
 	return ops.NodeChange{Node: t.Name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
+}
+
+// askToLeave makes another node, which is drained, leave the cluster, and revokes its certificate. If that node dies after
+// it has announced its removal, it is revoked as an absent node.
+func (d *drainer) askToLeave(ctx context.Context, t topology.Target, n *cluster.InstanceView) ([]string, error) {
+	response, err := d.changeRemoteNode(ctx, t, "ops.remove_node")
+	_, isUnanswered := errors.AsType[unansweredError](err)
+	removed, _ := d.deps.Membership.FindRemoved(n.Nick)
+	hasDied := isUnanswered && removed.Removed && ctx.Err() == nil
+	if err != nil && !hasDied {
+		return nil, err
+	}
+	left := RemovedNode{Nick: n.Nick, Protocol: n.Modes.Protocol, HasLeft: err == nil}
+	warnings, err := d.deps.Membership.Revoke(context.WithoutCancel(ctx), left)
+	return append(warnings, warningsOfRemoval(n, response)...), err
 }
 
 func (d *drainer) isInSupvisorsList(t topology.Target) bool {
@@ -171,16 +223,19 @@ func (d *drainer) awaitLoss(ctx context.Context, t topology.Target) bool {
 	return false
 }
 
-// leaveCluster takes this node, which is drained, out of its cluster.
-func (d *drainer) leaveCluster(ctx context.Context, nick string) error {
+// leaveCluster takes this node, which is drained, out of its cluster. The warnings say what the node keeps.
+func (d *drainer) leaveCluster(ctx context.Context, nick string) (warnings []string, err error) {
+	if err := d.deps.Rollouts.HandOverVersions(ctx); err != nil {
+		return nil, err
+	}
 	if err := d.deps.Voters.RetireVoter(ctx, nick); err != nil {
-		return err
+		return nil, err
 	}
 	if err := d.deps.Membership.Leave(ctx); err != nil {
-		return err
+		return nil, err
 	}
-	d.deps.Membership.ReleaseAuthority(ctx)
-	return nil
+	// Leave ends the call of a client that has logged in with one of the cluster's tokens.
+	return d.deps.Membership.RevokeSelf(context.WithoutCancel(ctx), gossip.PeerOf(ctx) != ""), nil
 }
 
 // removeFromListHint explains how to remove a node that the option supvisors_list still names.

@@ -149,7 +149,7 @@ func (p occurrence) maskedText() string {
 }
 
 // maskSection returns the lines of a section with possible secrets masked: the environment, credentials in URLs
-// and commands, and options that are unknown or commented out.
+// and commands, unknown options, and the text after "=" or ":" in comments.
 func maskSection(section string, lines []ini.Line) (masked []string) {
 	// indented is true if the current value contains a line that looks like an option that was indented by
 	// mistake.
@@ -178,10 +178,10 @@ func maskSection(section string, lines []ini.Line) (masked []string) {
 			}
 			code = code[:end] + redactValue(code[end:])
 		}
-		if at := strings.IndexByte(comment, '='); at >= 0 {
+		if at := strings.IndexAny(comment, "=:"); at >= 0 {
 			comment = comment[:at+1] + secret.Mask
 		}
-		masked = append(masked, code+secret.RedactURLs(comment))
+		masked = append(masked, code+comment)
 	}
 	return masked
 }

@@ -19,6 +19,18 @@ func TestMaskedHidesIndentedOptions(t *testing.T) {
 	}
 }
 
+func TestMaskedHidesValuesInComments(t *testing.T) {
+	const text = "[program:p]\n; old password: a=b\n# key=a:b\ncommand=app ; see above\n"
+	written, err := ini.ReadWritten([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := occurrence{written: written, span: written.Sections[0]}.maskedText()
+	if want := "[program:p]\n; old password:***\n# key=***\ncommand=app ; see above\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestLogPatternIsNoLogin(t *testing.T) {
 	const text = "[program:p]\nready_check=log:celery@.* ready\n"
 	written, err := ini.ReadWritten([]byte(text))

@@ -15,7 +15,7 @@ type App struct {
 	Commit *git.Commit `xmlrpc:"commit,omitempty"`
 	// Deployed is the Unix time of the first roll-out of the version, or 0 if it is unknown.
 	Deployed int64 `xmlrpc:"deployed,omitempty"`
-	// Health is the first that applies of deploying, down, degraded, stopped and ok. Earlier releases do not send it.
+	// Health is the first that applies of deploying, down, degraded, stopped and ok.
 	Health string `xmlrpc:"health,omitempty"`
 	// State is like Health, but has degraded in place of down.
 	State    string       `xmlrpc:"state"`
@@ -38,6 +38,18 @@ type App struct {
 // HasOnlyManaged reports whether the application has managed processes, and no program with replicas.
 func (a App) HasOnlyManaged() bool {
 	return len(a.Programs) > 0 && !slices.ContainsFunc(a.Programs, func(p AppProgram) bool { return !p.IsManaged })
+}
+
+// HasManaged reports whether the application has managed processes.
+func (a App) HasManaged() bool {
+	return slices.ContainsFunc(a.Programs, func(p AppProgram) bool { return p.IsManaged })
+}
+
+// IsFailing reports whether the application is degraded or down, unless it has only managed processes and none of them
+// should run, now or by a schedule.
+func (a App) IsFailing() bool {
+	shouldRun := func(p AppProgram) bool { return p.Desired > 0 || p.NextRun != 0 }
+	return a.State == "degraded" && (!a.HasOnlyManaged() || slices.ContainsFunc(a.Programs, shouldRun))
 }
 
 // AppProgram is a program of an App. Stopped replicas and jobs count neither as desired nor as running.

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // A ConfigNote is a finding about a program in the configuration files of a node: a change that is not loaded, or a
@@ -36,7 +38,7 @@ func MergeConfigNotes(byNode map[string][]ConfigNote) (merged []ConfigNote) {
 	for i, note := range merged {
 		merged[i].Text = "on " + strings.Join(nodesOf[note], ", ") + ": " + note.Text
 		if note.Command != "" {
-			merged[i].Command += " --nodes " + strings.Join(nodesOf[note], ",")
+			merged[i].Command += " --nodes " + shellword.Quote(strings.Join(nodesOf[note], ","))
 		}
 	}
 	return merged

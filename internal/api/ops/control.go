@@ -40,6 +40,8 @@ type Request struct {
 	IsRolling bool `xmlrpc:"rolling,omitempty"`
 	// IsForced lets a restart continue even if a spare or a front page fails.
 	IsForced bool `xmlrpc:"force,omitempty"`
+	// Soak is how many seconds each restarted replica must run before the restart goes on.
+	Soak int `xmlrpc:"soak,omitempty"`
 	// UsesMaster lets the Master place a managed process that runs nowhere. Otherwise it starts on the server.
 	UsesMaster bool `xmlrpc:"place,omitempty"`
 	// IsServerArbitrary is set if the user has not chosen the server, and must be told where a managed process runs.
@@ -47,6 +49,9 @@ type Request struct {
 	// ID is a random text with which the client can call ProgressMethod. It may be empty.
 	ID string `xmlrpc:"id,omitempty"`
 }
+
+// MaxSoakSeconds is the longest soak of a restart or a roll-out.
+const MaxSoakSeconds = 24 * 60 * 60
 
 // EventKind classifies an [Event].
 type EventKind string

@@ -3,6 +3,8 @@ package ops
 import (
 	"cmp"
 	"fmt"
+
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // DataPath, the name of an app, and "/save", "/move" or "/restore" form the URL path of a request about its data.
@@ -31,15 +33,26 @@ const (
 	DataReady = "ready"
 	// DataMoving means that the app is stopped while its data is sent or installed.
 	DataMoving = "moving"
-	// DataLost means that the data node is unreachable, or has lost its data.
+	// DataLost means that the data node is unreachable, has lost its data, or has older data than a copy.
 	DataLost = "lost"
 )
+
+// OrOutdatedData ends a clause which says that a node has lost an app's data. Data with the mark of an earlier
+// generation looks the same.
+const OrOutdatedData = "or has data from before a move or a restore"
 
 // AdviseLastResort returns a sentence with the condition and the cost of a restore. It follows the advice to bring an
 // app's data back.
 func AdviseLastResort(app string) string {
 	return "Only if that is impossible, run supervisorctl data restore " + app +
 		", which loses all writes since the copy or archive that it uses"
+}
+
+// AdviseOnOlderData returns a clause with the two ways on for an app whose data on node is older than a copy.
+func AdviseOnOlderData(app, node string) string {
+	return fmt.Sprintf("continue with the newer copy: supervisorctl data restore %s. "+
+		"Or continue with the older data, and lose the later writes: supervisorctl data move %[1]s %s", app,
+		shellword.Quote(node))
 }
 
 // Data describes the data of an app on one node.
@@ -57,7 +70,7 @@ type Data struct {
 	CopyEvery int64 `json:"copy_every" xmlrpc:"copy_every"`
 	// Copies has the copies that a restore can use: first the newest, then the older one.
 	Copies []DataCopy `json:"copies" xmlrpc:"copies"`
-	// ExportState says whether a save of the live data has completed. Daemons up to 0.3 omit it.
+	// ExportState says whether a save of the live data has completed.
 	ExportState string `json:"export_state" xmlrpc:"export_state"`
 	// ExportAge is the number of seconds since the snapshot of that save. It is -1 unless the state is ExportDone.
 	ExportAge int64 `json:"export_age" xmlrpc:"export_age"`
@@ -149,7 +162,7 @@ type DataState struct {
 
 // NewUnknownStateError returns the error for a name that no DataState has.
 func NewUnknownStateError(app, name string) error {
-	return fmt.Errorf("no running node keeps %.100q: on an upgraded node, supervisorctl data %s lists the names, "+
+	return fmt.Errorf("no running node keeps %.100q: supervisorctl data %s lists the names, "+
 		"and supervisorctl history lists the snapshots that were dropped", name, app)
 }
 

@@ -16,6 +16,16 @@ type NodeChange struct {
 	Attempt int `xmlrpc:"attempt,omitempty"`
 }
 
+// Failures returns the processes that make a drain fail: those that stay on the node, or do not run.
+func (c NodeChange) Failures() (failed []ProcessChange) {
+	for _, p := range c.Processes {
+		if p.Node == c.Node || p.Reason != "" {
+			failed = append(failed, p)
+		}
+	}
+	return failed
+}
+
 // ProcessChange says on which node a process of a drained node runs or will run.
 type ProcessChange struct {
 	Name string `xmlrpc:"name"`

@@ -33,6 +33,8 @@ type LogLine struct {
 	Node string `json:"node" xmlrpc:"node"`
 	Name string `json:"name" xmlrpc:"name"`
 	Text string `json:"text" xmlrpc:"text"`
+	// Unread is set only in the notice for a node whose logs are missing or incomplete, and gives the reason.
+	Unread string `json:"unread,omitempty" xmlrpc:"unread,omitempty"`
 }
 
 // Endpoint is an element of the result of ops.services; see discovery.Endpoint.

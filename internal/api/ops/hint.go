@@ -14,14 +14,3 @@ func CutHint(encoded string) (text, hint string) {
 	text, hint, _ = strings.Cut(encoded, hintSeparator)
 	return text, hint
 }
-
-// These phrases are parts of faults that have no code of their own. Scripts read those faults, so the daemon adds no
-// advice to them. The client recognizes a phrase, and prints the advice itself.
-const (
-	NoSuchAppPhrase   = "no app has that name"
-	NotDeployedPhrase = "is not a deployed app"
-	NoFleetPhrase     = "set fleet=true in [supervisord]"
-)
-
-// SharedPortLine is the line of ops.why for replicas without the option port that fail because something is in use.
-const SharedPortLine = "the replicas on a node share any fixed port; set the option port, and write %(port)d in the command"

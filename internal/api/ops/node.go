@@ -21,7 +21,7 @@ type Node struct {
 	// Reason says why the node is down, or why some of its values are not known.
 	Reason   string `xmlrpc:"reason"`
 	Replicas *int   `xmlrpc:"replicas,omitempty"`
-	// Managed counts the managed processes that are up. Releases up to 0.5 do not send it.
+	// Managed counts the managed processes that are up.
 	Managed *int `xmlrpc:"managed,omitempty"`
 	// StoreError says why the node does not store counts, stops and secrets. It is normally empty.
 	StoreError string `xmlrpc:"store_error,omitempty"`
@@ -36,7 +36,7 @@ type HostInfo struct {
 	Commit     string   `xmlrpc:"commit,omitempty"`
 	FreeMemory *float64 `xmlrpc:"free_memory,omitempty"`
 	FreeDisk   *float64 `xmlrpc:"free_disk,omitempty"`
-	// HasUnsavedTokens is true while a change to the tokens is only in memory. Releases up to 0.6 do not send it.
+	// HasUnsavedTokens is true while a change to the tokens is only in memory.
 	HasUnsavedTokens bool `xmlrpc:"unsaved_tokens,omitempty"`
 }
 

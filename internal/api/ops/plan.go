@@ -44,8 +44,21 @@ type SetPlan struct {
 	Warnings []string `xmlrpc:"warnings"`
 	// Replicas has one line for each program whose count of replicas changes.
 	Replicas []string `xmlrpc:"replicas,omitempty"`
-	// Seconds estimates the duration of the roll-out, without the starts and stops. An older daemon omits it.
+	// Migrations has one line for each prepare_once command that the roll-out would run, in their order.
+	Migrations []string `xmlrpc:"migrations,omitempty"`
+	// Overrides has one line for each scale, stop or pause by a user that the roll-out would leave in force.
+	Overrides []string `xmlrpc:"overrides,omitempty"`
+	// StayStopped names the programs that are stopped everywhere, and stay so although the set changes their kind.
+	StayStopped []string `xmlrpc:"stay_stopped,omitempty"`
+	// Seconds estimates the duration of the roll-out, without the starts and stops.
 	Seconds int `xmlrpc:"seconds,omitempty"`
+	// HasUndefinedDependency is true if a warning is about a dependency that a node does not define.
+	HasUndefinedDependency bool `xmlrpc:"undefined_dependency,omitempty"`
+	// DrainedNodes lists the nodes that an error rejects for a replica because they are drained.
+	DrainedNodes []string `xmlrpc:"drained_nodes,omitempty"`
+	// Copies lists the new processes that every node of a cluster gets, unless the plan changes their count of replicas
+	// or the rules of their group.
+	Copies []string `xmlrpc:"copies,omitempty"`
 }
 
 // AppPlan describes what the deploy of an archive would change. It is the response to PUT /ops/apps/NAME?plan=true.
@@ -65,6 +78,8 @@ type AppPlan struct {
 	// Replicas has a line for each count that changes.
 	Replicas []string `xmlrpc:"replicas"`
 	Warnings []string `xmlrpc:"warnings"`
+	// HasUndefinedDependency is true if a warning is about a dependency that a node does not define.
+	HasUndefinedDependency bool `xmlrpc:"undefined_dependency,omitempty"`
 }
 
 // FileChanges names the files, links and folders that a deploy would add, change and remove.

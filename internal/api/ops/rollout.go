@@ -15,6 +15,8 @@ type Rollout struct {
 	Commit *git.Commit `xmlrpc:"commit,omitempty"`
 	// Set equals Number for a configuration set, and is 0 for a release.
 	Set int `xmlrpc:"set"`
+	// Migrator is the node that runs the prepare_once commands of a set. It is empty if the roll-out has none.
+	Migrator string `xmlrpc:"migrator,omitempty"`
 	// Serial is the sequence number of this roll-out among those with the same name.
 	Serial int    `xmlrpc:"serial"`
 	User   string `xmlrpc:"user"`
@@ -36,9 +38,9 @@ type Rollout struct {
 	RollbackTo int `xmlrpc:"rollback_to"`
 	// Phase is empty once the roll-out has ended.
 	Phase RolloutPhase `xmlrpc:"phase"`
-	// Notes has the typed form of each element of Lines. An older daemon omits it.
+	// Notes has the typed form of each element of Lines.
 	Notes []progress.Note `xmlrpc:"notes,omitempty"`
-	// Failure has the parts of Cause. It is nil if nothing has failed. An older daemon omits it.
+	// Failure has the parts of Cause. It is nil if nothing has failed.
 	Failure *progress.Failure `xmlrpc:"failure,omitempty"`
 	// Summary is the failure in one line. Unless it is empty, lists show it instead of Text.
 	Summary string `xmlrpc:"summary,omitempty"`
@@ -60,7 +62,7 @@ type RolloutOutput struct {
 	Output []OutputLine `xmlrpc:"output"`
 	// Cursor is the value that the client passes in its next request to get only newer output.
 	Cursor string `xmlrpc:"cursor"`
-	// Times is nil unless the roll-out is done. An older daemon omits it.
+	// Times is nil unless the roll-out is done.
 	Times *RolloutTimes `xmlrpc:"times,omitempty"`
 }
 
@@ -73,7 +75,7 @@ type RolloutTimes struct {
 	After       float64 `xmlrpc:"after"`
 }
 
-// OutputLine is a line of output from a release's prepare or prepare_once command on one node.
+// OutputLine is a line of output from a version's prepare or prepare_once command on one node.
 type OutputLine struct {
 	Node string `xmlrpc:"node"`
 	Text string `xmlrpc:"text"`

@@ -10,10 +10,11 @@ type SecretInfo struct {
 
 // SecretChange is the result of ops.secret_set and ops.secret_remove.
 type SecretChange struct {
-	// IsDeployed is false if the cluster has no app of that name yet.
+	// IsDeployed is false if the cluster has neither an app nor a set's group of that name yet.
 	IsDeployed bool `xmlrpc:"deployed"`
 	// Covered lists the names that the nodes serve with a new SUPVISORS_CERTIFICATE.
-	Covered []string `xmlrpc:"covered,omitempty"`
+	Covered  []string `xmlrpc:"covered,omitempty"`
+	Warnings []string `xmlrpc:"warnings,omitempty"`
 }
 
 // SecretImport is the result of ops.secret_import.
@@ -21,4 +22,7 @@ type SecretImport struct {
 	IsDeployed bool     `xmlrpc:"deployed"`
 	Names      []string `xmlrpc:"names"`
 	Warnings   []string `xmlrpc:"warnings,omitempty"`
+	// IsInSet is true if a set defines a group of that name. HasReplicas is true if that group has replicas.
+	IsInSet     bool `xmlrpc:"in_set,omitempty"`
+	HasReplicas bool `xmlrpc:"has_replicas,omitempty"`
 }

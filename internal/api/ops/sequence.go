@@ -44,3 +44,26 @@ type SequenceFailure struct {
 	Name   string `xmlrpc:"name"`
 	Reason string `xmlrpc:"reason"`
 }
+
+// StartApplicationMethod takes an [ApplicationRequest], and returns an [ApplicationStart].
+const StartApplicationMethod = "ops.start_application"
+
+// ApplicationRequest asks for the start or the restart of a managed application by its start sequence.
+type ApplicationRequest struct {
+	Name string `xmlrpc:"name"`
+	// Strategy is the name of a starting strategy.
+	Strategy  string `xmlrpc:"strategy"`
+	IsRestart bool   `xmlrpc:"restart,omitempty"`
+}
+
+// ApplicationStart is the outcome of an [ApplicationRequest].
+type ApplicationStart struct {
+	OK bool `xmlrpc:"ok"`
+	// Code and Error are the fault to show, or 0 and "". If OK is true, the fault can only be ALREADY_STARTED.
+	Code  int    `xmlrpc:"code"`
+	Error string `xmlrpc:"error"`
+	// Failures lists the required processes that are down, unless the fault says everything.
+	Failures []SequenceFailure `xmlrpc:"failures"`
+	// Problems has the failures that concern neither the fault nor a required process.
+	Problems []Event `xmlrpc:"problems"`
+}

@@ -15,7 +15,7 @@ type ProcessInfo struct {
 	StateName  string `xmlrpc:"statename"`
 	SpawnErr   string `xmlrpc:"spawnerr"`
 	ExitStatus int    `xmlrpc:"exitstatus"`
-	// LogFile repeats StdoutLogFile for old clients.
+	// LogFile repeats StdoutLogFile for old clients of Supervisor.
 	LogFile       string `xmlrpc:"logfile"`
 	StdoutLogFile string `xmlrpc:"stdout_logfile"`
 	StderrLogFile string `xmlrpc:"stderr_logfile"`
@@ -47,6 +47,12 @@ type ProcessStatus struct {
 	// Job is true if the process has a schedule.
 	Job bool `xmlrpc:"job"`
 }
+
+// The values of [ProcessLocation.StepScope], as the rules spell them.
+const (
+	ClusterScope = "CLUSTER"
+	HostScope    = "HOST"
+)
 
 // ProcessLocation says where a managed process runs. It is an element of the result of ops.locate.
 type ProcessLocation struct {
@@ -82,6 +88,12 @@ type ProcessLocation struct {
 	// IsAtRest is true if the process is down although nothing is wrong with it or its application: it has finished,
 	// or it waits for a user or for its schedule.
 	IsAtRest bool `xmlrpc:"at_rest,omitempty"`
+	// IsStep is true if the process is a wait_exit program in a start sequence.
+	IsStep bool `xmlrpc:"step,omitempty"`
+	// IsRequiredStep is true for a step that the rules call required.
+	IsRequiredStep bool `xmlrpc:"required_step,omitempty"`
+	// StepScope is the step_scope in the rules of the process, or "".
+	StepScope string `xmlrpc:"step_scope,omitempty"`
 	// IsJob is true if the process has a schedule.
 	IsJob bool `xmlrpc:"job,omitempty"`
 	// IsPending is true if the process is down, and the cluster starts it now or after a wait.
@@ -92,8 +104,6 @@ type ProcessLocation struct {
 	IsInterrupted bool `xmlrpc:"interrupted,omitempty"`
 	// IsStoppedByUser is true if a user has stopped the process or its application.
 	IsStoppedByUser bool `xmlrpc:"stopped_by_user,omitempty"`
-	// Unreached lists the nodes that were lost while they ran the process. The process may still run there.
-	Unreached []string `xmlrpc:"unreached,omitempty"`
 	// NoMajority explains why the responding node cannot get a lease for the process. It is set only for a required
 	// process whose failure halts the start sequence.
 	NoMajority string `xmlrpc:"no_majority,omitempty"`

@@ -84,21 +84,24 @@ var traits = map[string]Traits{
 	// Operations of package control.
 	"ops.start":    {Delegates: true, UsesXML: true, Scope: ScopeHandler},
 	"ops.stop":     {Delegates: true, UsesXML: true, Scope: ScopeHandler},
-	"ops.restart":  {Delegates: true, UsesXML: true, Scope: ScopeHandler, IsDashboardAction: true},
+	"ops.restart":  {Delegates: true, UsesXML: true, Scope: ScopeHandler},
 	"ops.progress": {IsReadOnly: true, UsesXML: true, Scope: ScopeOpen},
 	"ops.unsaved":  {IsReadOnly: true, UsesXML: true, Scope: ScopeHandler},
 
 	// The start and stop sequences of managed applications.
+	"ops.start_application": {Delegates: true, UsesXML: true, Scope: ScopeHandler},
 	"ops.run_sequence":      {UsesXML: true, Scope: ScopeHandler},
 	"ops.getSequenceResult": {IsReadOnly: true, UsesXML: true},
 
 	// Diagnosis.
-	"ops.crash":       {IsReadOnly: true},
-	"ops.crashes":     {IsReadOnly: true},
-	"ops.doctor":      {IsReadOnly: true},
-	"ops.history":     {IsReadOnly: true},
-	"ops.logs":        {IsReadOnly: true},
-	"ops.why":         {IsReadOnly: true},
+	"ops.crash":   {IsReadOnly: true},
+	"ops.crashes": {IsReadOnly: true},
+	"ops.doctor":  {IsReadOnly: true},
+	"ops.history": {IsReadOnly: true},
+	"ops.logs":    {IsReadOnly: true},
+	"ops.why":     {IsReadOnly: true},
+	// With JSON, the fault BUSY has the status 503, at which a client with a saved login tries all other nodes.
+	"ops.wait":        {IsReadOnly: true, UsesXML: true, Scope: ScopeHandler},
 	"ops.notify_test": {},
 
 	// Replicas.

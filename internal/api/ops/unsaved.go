@@ -3,36 +3,42 @@ package ops
 import (
 	"cmp"
 	"fmt"
-	"strings"
 )
 
-// UnsavedMethod returns an [Unsaved]. Releases up to 0.6 do not have it.
+// UnsavedMethod returns an [Unsaved].
 const UnsavedMethod = "ops.unsaved"
 
-// Unsaved lists the starts and stops that a node applies, but could not write to disk.
+// Unsaved lists the lasting changes that a node applies, but that no node could write to disk.
 type Unsaved struct {
 	// Node is the nick of the node. It is "" for a standalone daemon.
 	Node string `xmlrpc:"node"`
-	// Names has the sorted namespecs. "group:*" stands for the start or stop of a whole application.
-	Names []string `xmlrpc:"names"`
+	// Names has the sorted names of the changes of the kind ChangeOfProcess.
+	Names   []string `xmlrpc:"names"`
+	Changes []Change `xmlrpc:"changes,omitempty"`
+	// Stored answers the option stored. It has the versions of the shared changes that the node has on disk.
+	Stored []string `xmlrpc:"stored,omitempty"`
 }
 
-// Warning returns the sentence that a start or stop prints.
-func (u Unsaved) Warning() string {
-	const maxNames = 5
-	names := strings.Join(u.Names[:min(len(u.Names), maxNames)], ", ")
-	if len(u.Names) > maxNames {
-		names += fmt.Sprintf(" and %d more", len(u.Names)-maxNames)
-	}
-	return describeUnsaved(cmp.Or(u.Node, "the daemon"), "the start or stop of "+names)
+// A Change is the result of a user's command that is meant to survive a reboot.
+type Change struct {
+	Kind ChangeKind `xmlrpc:"kind"`
+	Name string     `xmlrpc:"name"`
+	// Version identifies a change that every node of the cluster stores. It is "" if only one node stores the change.
+	Version string `xmlrpc:"-"`
 }
 
-// DescribeUnsavedTokens returns the warning of the token commands for a node with [HostInfo.HasUnsavedTokens].
-func DescribeUnsavedTokens(node string) string {
-	return describeUnsaved(node, "the change to the tokens")
-}
+// ChangeKind says what the name of a [Change] stands for.
+type ChangeKind string
 
-func describeUnsaved(node, change string) string {
-	return fmt.Sprintf("%s cannot write %s to disk, so that change may not survive a restart; "+
-		"supervisorctl doctor shows the cause", node, change)
+// The kinds of changes.
+const (
+	ChangeOfProcess ChangeKind = "process" // A start or stop of a namespec. "group:*" stands for a whole application.
+	ChangeOfProgram ChangeKind = "program" // A program was disabled or enabled, or its numprocs was changed.
+	ChangeOfDrain   ChangeKind = "drain"   // The node was drained or undrained. The name is empty.
+)
+
+// DescribeUnsaved returns why a command has failed whose change a node has only in memory. node may be "".
+func DescribeUnsaved(node string) string {
+	return fmt.Sprintf("the change applies, but may not survive a restart, because %s cannot write it to disk; "+
+		"supervisorctl doctor shows the cause", cmp.Or(node, "the daemon"))
 }

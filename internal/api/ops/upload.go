@@ -1,7 +1,6 @@
 package ops
 
-// CommitHeader carries the Git commit of an upload; see git.ParseHeader. It is a header because older daemons refuse
-// unknown parameters.
+// CommitHeader carries the Git commit of an upload; see git.ParseHeader.
 const CommitHeader = "Supvisors-Commit"
 
 // IgnoredHeader carries the SHA-256 of the list of paths that an app's upload lacks because Git ignores them. With a
@@ -9,8 +8,7 @@ const CommitHeader = "Supvisors-Commit"
 const IgnoredHeader = "Supvisors-Ignored"
 
 // These names belong to the upload of a delta. The client gets the signature of a kept version, the base, and then
-// sends the delta in place of the archive. The fault NO_FILE asks for the whole archive. Older daemons refuse both the
-// request for the signature and the parameters.
+// sends the delta in place of the archive. The fault NO_FILE asks for the whole archive.
 const (
 	// SignatureSuffix is appended to the URL path of an upload to request the signature with GET.
 	SignatureSuffix = "/signature"

@@ -11,8 +11,10 @@ type Why[Record any] struct {
 	Causes []Record `xmlrpc:"causes"`
 	// Problems has the open problems of the subject. A query of one node has none.
 	Problems []Problem `xmlrpc:"problems,omitempty"`
-	// Summary describes the state like Text, but without problems, notes and causes. An older daemon may omit it.
+	// Summary describes the state like Text, but without problems, notes and causes.
 	Summary []string `xmlrpc:"summary,omitempty"`
 	// Notes has the findings in the configuration files. A query of one node has them even if the name is not loaded.
 	Notes []ConfigNote `xmlrpc:"notes,omitempty"`
+	// MaySharePort is true if replicas without the option port fail because something is in use.
+	MaySharePort bool `xmlrpc:"shared_port,omitempty"`
 }

@@ -23,6 +23,7 @@ var (
 		Doc:      "whether to wait until the action has finished",
 	}
 	ForceSpare = rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "continue even if a spare or a front page fails"}
+	Soak       = rpc.Param{Name: "soak", Kind: rpc.Int, Doc: "seconds that each restarted replica must run before the next stops"}
 )
 
 // AlwaysTrue is the result of a method that reports only its success.

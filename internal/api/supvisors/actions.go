@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
@@ -222,12 +223,12 @@ func (s *service) startAny(ctx context.Context, a rpc.Args) (any, error) {
 	if err != nil {
 		return s.submit(ctx, request, err)
 	}
-	pattern, err := rules.CompilePattern(request.Regex)
+	regex, err := CompileRegex(request.Regex)
 	if err != nil {
 		return s.submit(ctx, request,
 			rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("invalid regex=%s - %v", request.Regex, err)))
 	}
-	fits := pattern.Searcher(RegexTimeout)
+	fits := regex.Searcher(RegexTimeout)
 	client := caller.From(ctx)
 	view := s.node.View()
 	matches := func(name string) bool { return client.MayAccess(process.ParseNamespec(name).String()) && fits(name) }
@@ -279,4 +280,12 @@ func (s *service) predict(ctx context.Context, r cluster.Request, err error) (an
 		})
 	}
 	return list, nil
+}
+
+// CompileRegex compiles the regular expression of a request for start_any_process, unless it is too large.
+func CompileRegex(text string) (*rules.Pattern, error) {
+	if err := pattern.CheckRegexpSize(text); err != nil {
+		return nil, err
+	}
+	return rules.CompilePattern(text)
 }

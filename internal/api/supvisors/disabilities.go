@@ -23,10 +23,11 @@ type Disabilities struct {
 
 // Files stores files that must survive a restart of the daemon. *journal.Folder implements it. Read returns an
 // error that matches fs.ErrNotExist if the file is missing or damaged. The implementation reports and cleans up
-// a damaged file itself.
+// a damaged file itself. If Write fails, the implementation tries again later.
 type Files interface {
 	Read(name string, check func([]byte) error) ([]byte, error)
 	Write(name string, data []byte) error
+	LoadUnsaved(name string, onDisk, inMemory any)
 }
 
 // OpenDisabilities reads the named file. If the file does not exist, no program is disabled. If name is empty,
@@ -92,4 +93,19 @@ func (d *Disabilities) Save(sup *supervisor.Supervisor) error {
 		return fmt.Errorf("disabilities: %w", err)
 	}
 	return nil
+}
+
+// Unsaved returns the programs that were disabled or enabled only in memory. It never blocks.
+func (d *Disabilities) Unsaved() (programs []string) {
+	if d == nil {
+		return nil
+	}
+	var onDisk, inMemory map[string]bool
+	d.files.LoadUnsaved(d.name, &onDisk, &inMemory)
+	for program, isDisabled := range inMemory {
+		if onDisk[program] != isDisabled {
+			programs = append(programs, program)
+		}
+	}
+	return programs
 }

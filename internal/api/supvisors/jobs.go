@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/clusterjobs"
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -43,7 +44,7 @@ func (s *service) stopWithJobs(ctx context.Context, r cluster.Request, jobs []pr
 		return s.node.Ask(ctx, r)
 	}
 	wasScheduled := slices.ContainsFunc(jobs, func(ns process.Namespec) bool { return !s.isJobStopped(ns) })
-	scheduleErr := s.deps.Owners.StopJobs(ctx, jobs)
+	scheduleErr := s.deps.Owners.StopJobs(ctx, carrier.Command(ctx), jobs)
 	result, err := s.node.Ask(ctx, r)
 	switch {
 	case scheduleErr != nil:

@@ -1,6 +1,7 @@
 package supvisors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -92,7 +94,8 @@ func (s *service) startArgs(ctx context.Context, a rpc.Args) (any, error) {
 	if _, err := s.deps.Supervisor.Process(ns); err != nil {
 		return nil, faults.WithSubject("namespec="+name+" unknown to Supervisor", err)
 	}
-	return true, faults.WithSubject(name, s.deps.Supervisor.StartProcessArgs(ctx, ns, a.String(1), a.Bool(2)))
+	err := s.deps.Supervisor.StartProcessArgs(ctx, carrier.Command(ctx), ns, a.String(1), a.Bool(2))
+	return true, faults.WithSubject(name, err)
 }
 
 // checkProgram returns an error unless the cluster is operational and the program is configured on this node.
@@ -165,7 +168,10 @@ func (s *service) removeObsolete(
 }
 
 func (s *service) enable(ctx context.Context, a rpc.Args) (any, error) {
-	return true, s.setDisabled(ctx, a.String(0), false)
+	if err := s.setDisabled(ctx, a.String(0), false); err != nil {
+		return nil, err
+	}
+	return true, s.saveDisabilities()
 }
 
 func (s *service) disable(ctx context.Context, a rpc.Args) (any, error) {
@@ -173,6 +179,9 @@ func (s *service) disable(ctx context.Context, a rpc.Args) (any, error) {
 	if err := s.setDisabled(ctx, name, true); err != nil {
 		return nil, err
 	}
+	// A full or hanging disk must not keep the program running.
+	saved := make(chan error, 1)
+	go func() { saved <- s.saveDisabilities() }()
 	var running []process.Namespec
 	for _, p := range s.deps.Supervisor.Processes() {
 		if p.Spec.QualifiedProgram() == name && p.Info.State.IsRunning() {
@@ -181,7 +190,15 @@ func (s *service) disable(ctx context.Context, a rpc.Args) (any, error) {
 	}
 	err := s.stop(ctx, running, a.Bool(1))
 	s.syncView(ctx)
-	return true, err
+	return true, cmp.Or(err, <-saved)
+}
+
+func (s *service) saveDisabilities() error {
+	err := s.deps.Disabilities.Save(s.deps.Supervisor)
+	if len(s.deps.Disabilities.Unsaved()) > 0 {
+		return nil // The change applies from memory, and ops.unsaved reports it.
+	}
+	return err
 }
 
 func (s *service) setDisabled(ctx context.Context, program string, on bool) error {
@@ -192,7 +209,7 @@ func (s *service) setDisabled(ctx context.Context, program string, on bool) erro
 		return faults.WithSubject("program="+program+" unknown to Supvisors", err)
 	}
 	s.syncView(ctx)
-	return s.deps.Disabilities.Save(s.deps.Supervisor)
+	return nil
 }
 
 // stop stops local processes concurrently. If wait is true, it returns after they have stopped. The error names
@@ -202,7 +219,7 @@ func (s *service) stop(ctx context.Context, list []process.Namespec, wait bool) 
 	var work sync.WaitGroup
 	for i, ns := range list {
 		work.Go(func() {
-			err := s.deps.Supervisor.StopProcess(ctx, ns, wait)
+			err := s.deps.Supervisor.StopProcess(ctx, carrier.Command(ctx), ns, wait)
 			ended := errors.Is(err, process.ErrNotRunning) || errors.Is(err, supervisor.ErrBadName)
 			failed[i] = err != nil && !ended
 		})

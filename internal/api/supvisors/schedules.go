@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/clusterjobs"
 	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -66,7 +67,7 @@ func (s *service) endSchedules(ctx context.Context, list []nodeSchedule, wait bo
 	for _, schedule := range list {
 		var stopErr error
 		if schedule.node.Identifier == self {
-			stopErr = s.deps.Supervisor.StopProcess(ctx, schedule.job, wait)
+			stopErr = s.deps.Supervisor.StopProcess(ctx, carrier.Command(ctx), schedule.job, wait)
 		} else {
 			_, stopErr = s.node.Call(ctx, schedule.node.Identifier, "supervisor.stopProcess",
 				schedule.job.String(), wait)

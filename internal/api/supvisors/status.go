@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/param"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -555,5 +556,5 @@ func drainedText(n *cluster.InstanceView) string {
 	if !n.KeepUnmovable || n.State != cluster.InstanceRunning {
 		return ""
 	}
-	return "it is drained: the cluster starts nothing there until supervisorctl undrain " + n.Nick
+	return "it is drained: the cluster starts nothing there until supervisorctl undrain " + shellword.Quote(n.Nick)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/activitylog"
@@ -37,7 +38,7 @@ type Owners interface {
 	// NoMajority returns a message if this node cannot reach a majority of the voting nodes, and "" otherwise.
 	NoMajority() string
 	// StopJobs stops the schedules of jobs with the policy QUORUM on all nodes. ResumeJobs resumes them.
-	StopJobs(context.Context, []process.Namespec) error
+	StopJobs(context.Context, intent.Command, []process.Namespec) error
 	ResumeJobs([]process.Namespec)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -204,6 +205,6 @@ func describeUnloadedChange(step supervisor.Planned, group, program string, fres
 	}
 	return ops.ConfigNote{
 		Text:    cmp.Or(file, "the configuration") + " was changed, but is not loaded: the edit " + change + program,
-		Command: "supervisorctl update " + group,
+		Command: "supervisorctl update " + shellword.Quote(group),
 	}
 }

@@ -1,26 +1,33 @@
 package why
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/api/clusterjobs"
-	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// explainStoppedSchedule returns a line for ops.why if the schedule of a job is stopped on any node. It leaves out
-// jobs under QUORUM, whose schedule belongs to the whole cluster.
+// explainStoppedSchedule returns a line for ops.why if the schedule of a job is paused on any node. It leaves out
+// exclusive jobs without replicas, which describeLease explains.
 func (x *Explainer) explainStoppedSchedule(ns process.Namespec) []string {
+	paused := []string{"its schedule is paused: supervisorctl start " + shellword.Quote(ns.String()) +
+		" runs it and resumes the schedule"}
+	view := x.deps.Scheduler.View()
+	if job := view.Process(ns); job != nil && job.IsReplica && view.IsPaused(job) {
+		return paused
+	}
 	if x.deps.Owners != nil && x.deps.Owners.Ownership(ns).Leased {
 		return nil
 	}
 	p, err := x.deps.Supervisor.Process(ns)
 	isStoppedHere := err == nil && p.Spec.RunsOnSchedule() && !p.Info.Disabled && p.Info.NextRun.IsZero()
-	nodes := findPeersWithStoppedSchedule(x.deps.Nodes.View(), ns)
+	var nodes []string
+	if job := x.deps.Nodes.View().Process(ns); job != nil && job.RunsOnSchedule() {
+		nodes = x.deps.Supervisor.Book(ns).StoppedNodes()
+	}
 	if isStoppedHere && len(x.deps.Nodes.View().Instances) <= 1 {
-		return []string{"its schedule is stopped: supervisorctl start " + ns.String() + " runs it and resumes the schedule"}
+		return paused
 	}
 	if isStoppedHere {
 		nodes = append(nodes, x.deps.History.Node())
@@ -29,20 +36,6 @@ func (x *Explainer) explainStoppedSchedule(ns process.Namespec) []string {
 		return nil
 	}
 	slices.Sort(nodes)
-	return []string{"its schedule is stopped on " + strings.Join(nodes, ", ") +
+	return []string{"its schedule is paused on " + strings.Join(slices.Compact(nodes), ", ") +
 		": supervisorctl start_process CONFIG " + ns.String() + " runs it and resumes the schedule on all nodes"}
-}
-
-// findPeersWithStoppedSchedule returns the nicks of the other nodes on which the schedule of a job is stopped.
-func findPeersWithStoppedSchedule(view *cluster.View, ns process.Namespec) (nicks []string) {
-	job := view.Process(ns)
-	if job == nil || !job.RunsOnSchedule() {
-		return nil
-	}
-	for _, node := range clusterjobs.Nodes(view, job) {
-		if node != view.Self && job.At(node.Identifier).NextRun == 0 {
-			nicks = append(nicks, cmp.Or(node.Nick, node.Identifier))
-		}
-	}
-	return nicks
 }

@@ -39,6 +39,7 @@ type explanation struct {
 	problems          []doctor.Problem
 	leadsWithProblems bool
 	notes             []ops.ConfigNote
+	maySharePort      bool
 }
 
 // add appends each line of the texts, which may quote the output of a program.
@@ -62,6 +63,7 @@ func (e *explanation) setState(state string, summary ...string) {
 // render returns the result of ops.why. asked is the subject as the user has named it.
 func (e explanation) render(asked string, now time.Time) Why {
 	w := Why{Name: e.name, State: e.state, Causes: e.causes, Problems: listing.Problems(e.problems), Notes: e.notes}
+	w.MaySharePort = e.maySharePort
 	e.lines = slices.Clip(e.lines)
 	for i := range w.Problems {
 		w.Problems[i].Hint = withoutReferral(w.Problems[i].Hint, doctor.WhyCommand(e.name))

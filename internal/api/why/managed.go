@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/plan"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -39,17 +40,23 @@ func (x *Explainer) explainIdle(local *supervisor.Process) idleReason {
 	}
 	switch {
 	case local.Info.Disabled:
-		return idleReason{clause: "it is disabled", advice: "supervisorctl enable " + local.Spec.Program + " lets it start"}
+		return idleReason{clause: "it is disabled", advice: "supervisorctl enable " +
+			shellword.Quote(local.Spec.Program) + " lets it start"}
 	case isManaged && isDue(view, p):
 		return explainDue(view, p, options)
 	case !local.Info.Start.IsZero():
 		return idleReason{}
 	case isManaged && !p.RunsOnSchedule():
 		return explainUnusedCopy(view, p)
-	case local.Spec.Autostart:
+	case x.deps.Supervisor.Autostarts(local.Spec):
 		return idleReason{}
 	case p == nil && hasRules: // The cluster learns of the processes shortly after the start of the daemon.
 		return explainClusterWait(view, options)
+	case local.Spec.Autostart:
+		return idleReason{
+			clause: "the other nodes manage it, and this node has no valid rules",
+			advice: "supervisorctl doctor shows the file and the mistake",
+		}
 	}
 	reason := idleReason{clause: "no user has started it, and it has autostart=false"}
 	mayExpectClusterStart := hasRules || len(view.Instances) > 1
@@ -183,7 +190,7 @@ func explainUnusedCopy(view *cluster.View, p *cluster.ProcessView) idleReason {
 	case verdict.Reason == plan.NotWanted && p.Rules.StartSequence <= 0:
 		return idleReason{
 			clause: "the rules give the program no start_sequence, so the cluster does not start it",
-			advice: start + "; supvisors check --rule " + p.Namespec.String() + " shows its rules",
+			advice: start + "; supvisors check --rule " + shellword.Quote(p.Namespec.String()) + " shows its rules",
 		}
 	case verdict.Reason == plan.NotWanted && app.Rules.StartSequence <= 0:
 		return idleReason{
@@ -213,7 +220,7 @@ func describeNodeRule(view *cluster.View, p *cluster.ProcessView) []string {
 		return nil
 	}
 	return []string{"the rule identifiers allows only " + strings.Join(names, ", ") +
-		"; supvisors check --rule " + p.Namespec.String() + " shows where it is set"}
+		"; supvisors check --rule " + shellword.Quote(p.Namespec.String()) + " shows where it is set"}
 }
 
 // explainManagedApplication implements ops.why for the name of a managed application. Its state is that of the first
@@ -259,11 +266,11 @@ func describeLease(owners Owners, ns process.Namespec) []string {
 		return nil
 	}
 	if owners.Ownership(ns).Job.Stopped {
-		return []string{"a user has stopped the job in the whole cluster: " +
-			"supervisorctl start " + ns.String() + " resumes it"}
+		return []string{"a user has paused the job in the whole cluster: " +
+			"supervisorctl start " + shellword.Quote(ns.String()) + " resumes it"}
 	}
 	if reason := owners.NoMajority(); reason != "" {
-		return []string{"it is under QUORUM, and " + reason}
+		return []string{"it is exclusive, and " + reason}
 	}
 	for _, o := range owners.List() {
 		if o.Name == ns.String() {

@@ -60,6 +60,7 @@ func TestWhyWhereItRuns(t *testing.T) {
 			{Name: "name", Value: "cat"},
 			{Name: "state", Value: "STOPPED"},
 			{Name: "text", Value: "cat is STOPPED since 10:32:07"},
+			{Name: "summary", Value: []any{"cat is STOPPED since 10:32:07"}},
 			{Name: "causes", Value: []any{record}},
 		}, nil
 	}

@@ -89,15 +89,15 @@ func summarizeReplicas(p *cluster.ProgramView, replicas []cluster.ReplicaView) (
 	return state, lines
 }
 
-// describeSharedPort returns a line for replicas without the option port that fail because something is in use.
-func describeSharedPort(p *cluster.ProgramView, problems []doctor.Problem) []string {
+// sharedPortLine is the advice for replicas that may share a port.
+const sharedPortLine = "the replicas on a node share any fixed port; set the option port, and write %(port)d in the command"
+
+// maySharePort reports whether replicas without the option port fail because something is in use.
+func maySharePort(p *cluster.ProgramView, problems []doctor.Problem) bool {
 	hasPort := p.Options.Port != 0 || p.Options.HasAutoPort
 	mayShareNode := len(p.Replicas) > 1 && !p.Options.IsOnAllNodes && p.Options.MaxPerNode != 1
 	showsConflict := func(problem doctor.Problem) bool { return crash.ShowsConflict(problem.Evidence) }
-	if hasPort || !mayShareNode || !slices.ContainsFunc(problems, showsConflict) {
-		return nil
-	}
-	return []string{ops.SharedPortLine}
+	return !hasPort && mayShareNode && slices.ContainsFunc(problems, showsConflict)
 }
 
 // describeFailingPaths returns the lines of ops.why about the failed requests to the programs.

@@ -34,7 +34,8 @@ func (p *searchPace) nextDelay() time.Duration {
 }
 
 // A claimer makes an app sticky if the app runs only on this node and has written files that a failover must not leave
-// behind. From then on, it keeps the sticky.Cause current.
+// behind. From then on, it keeps the sticky.Cause current. A deploy makes an app with declared data sticky at once, so
+// the claimer is for files in HOME, and for the stored versions that do not follow the rules for declared data.
 type claimer struct {
 	*keeper
 	searchPace
@@ -86,7 +87,7 @@ func (c *claimer) isAutomatic() bool {
 // mayRelease reports whether plain files have made the app sticky, and its option disposable has changed since.
 func (c *claimer) mayRelease(app config.App) bool {
 	hasChanged := c.reviewed != app.Version && !slices.Equal(c.dir.Record().Disposable, app.Disposable)
-	return app.Sticky == config.StickyAuto && c.isAutomatic() && hasChanged
+	return app.Sticky == config.StickyAuto && c.isAutomatic() && hasChanged && !c.rollouts.MustStaySticky(app)
 }
 
 func (c *claimer) isSoleHolder() bool {
@@ -134,8 +135,8 @@ func (c *claimer) describeCause(app config.App, files []survey.Finding) sticky.C
 	return cause
 }
 
-// reviseCause publishes the current list of the files that keep the app sticky. Releases up to 0.5 did not publish such
-// a list.
+// reviseCause publishes the current list of the files that keep the app sticky. A claim that an older release has
+// stored may have no such list.
 func (c *claimer) reviseCause(ctx context.Context, app config.App) error {
 	var cause sticky.Cause
 	if app.Sticky == config.StickyAuto && app.WrittenFiles == config.RefuseWritten {
@@ -179,15 +180,6 @@ func (c *claimer) releaseIfDisposable(ctx context.Context, app config.App) error
 		return nil
 	}
 	return c.release(ctx)
-}
-
-// ClaimIfWritten searches at once for files that make the version in use sticky.
-func (p *Part) ClaimIfWritten(ctx context.Context, app string) {
-	ctx, cancel := context.WithTimeout(ctx, deploySearchTimeout)
-	defer cancel()
-	c := &claimer{keeper: p.acquireKeeper(app)}
-	defer p.releaseKeeper(c.keeper)
-	c.step(ctx, false)
 }
 
 // ReleaseIfDisposable ends an app's stickiness at once if the version in use lists all its files as disposable.

@@ -19,7 +19,7 @@ import (
 func (p *Part) Claim(ctx context.Context, app config.App) error {
 	reason := "it has sticky=true"
 	if app.Sticky != config.StickyAlways {
-		reason = "it shares a database"
+		reason = "it declares data"
 	}
 	k := p.acquireKeeper(app.Name)
 	defer p.releaseKeeper(k)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/appdata/snapshot"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 const (
@@ -39,7 +39,7 @@ type copier struct {
 }
 
 func (c *copier) step(ctx context.Context) time.Duration {
-	app, isHere := c.Supervisor.Loaded().App(c.app)
+	app, isHere := c.rollouts.LoadedApp(c.app)
 	p := c.placement()
 	isDataNode := isHere && p.State == sticky.Ready && p.Node == c.NodeName
 	c.note(func(f *findings) {
@@ -162,7 +162,7 @@ func lacksCopyNode(v *cluster.View, app string, f findings) bool {
 	return len(listCopyNodes(v, app)) == 0 && time.Since(f.aloneAt) >= joinGrace
 }
 
-func (c *copier) send(ctx context.Context, node string, source snapshot.Source, claim sticky.Claim) error {
+func (c *copier) send(ctx context.Context, node string, source snapshot.Source, claim sticky.Claim) (err error) {
 	if err := c.checkShrinkage(); err != nil {
 		return err
 	}
@@ -179,7 +179,9 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 	t := c.peers.beginTransfer(ctx, node, q)
 	defer func() {
 		t.close()
-		if t.wasRefused {
+		if fault, isFault := errors.AsType[*rpc.Fault](t.err); isFault && fault.Code == rpc.StillRunning {
+			err = errBusy // The copy has not failed, so it is tried again soon.
+		} else if t.wasRefused {
 			c.refusals++
 		}
 	}()
@@ -191,6 +193,7 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 	}
 	if err == nil && (!result.Unchanged || counter == nil) {
 		counter, err = c.dir.RaiseCounter(claim, counter, node)
+		c.Marks.publish(c.app)
 	}
 	if err == nil {
 		err = t.finish(result, counter)
@@ -212,6 +215,11 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 func serveReceiveCopy(ctx context.Context, k *keeper, c call) (r response, err error) {
 	ctx, cancel := k.peers.whileRunning(ctx, c.Node)
 	defer cancel(nil)
+	defer func() {
+		if errors.Is(err, errBusy) { // Other work has the turn, such as the download of the last copy.
+			err = rpc.NewFault(rpc.StillRunning, err.Error())
+		}
+	}()
 	ctx, endTurn, err := k.turns.take(ctx, background)
 	if err != nil {
 		return r, err
@@ -236,6 +244,10 @@ func serveReceiveCopy(ctx context.Context, k *keeper, c call) (r response, err e
 	}
 	// This precedes the first response, because the sender may raise its counter even if the transfer then fails.
 	if newest.IsNewerThan(c.Claim, c.Counter) {
+		if !k.runsOnOlderData07(c.Node) {
+			k.publishCopyAge([]datadir.Copy{newest})
+			return r, errors.New("the data is older than the last copy")
+		}
 		if err := k.keepCopyAhead(ctx, newest); err != nil {
 			return r, err
 		}
@@ -258,48 +270,6 @@ func serveReceiveCopy(ctx context.Context, k *keeper, c call) (r response, err e
 		return r, k.dir.RenewCopy(kept)
 	}
 	return r, k.dir.AddCopy(kept)
-}
-
-// keepCopyAhead protects a copy that is newer than the live data. The caller must have the turn.
-func (k *keeper) keepCopyAhead(ctx context.Context, c datadir.Copy) error {
-	if err := k.dir.KeepCopyAhead(c.Number); err != nil {
-		return fmt.Errorf("keep the copy that is newer than the data: %w", err)
-	}
-	k.record(ctx, "%s", k.describeCopyAhead(c))
-	k.changes.wake()
-	return nil
-}
-
-// reviewCopies notes the copies that are ahead, and reports whether it has to be called again without an event.
-func (k *keeper) reviewCopies(ctx context.Context) bool {
-	err := k.compareNewestCopy(ctx)
-	ahead := k.dir.CopiesAhead()
-	k.note(func(f *findings) { f.copiesAhead = ahead })
-	return err != nil || len(ahead) > 0
-}
-
-// compareNewestCopy asks the data node for its counter, because its next copy may be hours away, or go to another node.
-func (k *keeper) compareNewestCopy(ctx context.Context) error {
-	// The copy is read first. A copy that arrives after the response would seem to be ahead.
-	copies, p := k.dir.Copies(), k.placement()
-	if len(copies) == 0 || p.State != sticky.Ready || !p.Is(copies[0].Claim) {
-		return nil
-	}
-	s, err := k.peers.askStatus(ctx, p.Node, k.app, quickSurvey)
-	if err != nil || !copies[0].IsNewerThan(s.Known, s.Counter) {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, quickSurvey)
-	defer cancel()
-	ctx, endTurn, err := k.turns.take(ctx, background)
-	if err != nil {
-		return err
-	}
-	defer endTurn()
-	if !reflect.DeepEqual(copies, k.dir.Copies()) || !k.bestClaim().Is(p.Claim) {
-		return errBusy // A copy or a restore had the turn meanwhile.
-	}
-	return k.keepCopyAhead(ctx, copies[0])
 }
 
 // serveExportCopy writes a copy as an archive, for the restore on the call's node.

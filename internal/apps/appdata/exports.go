@@ -14,8 +14,7 @@ import (
 
 // A lastExport describes a datadir.Export without relying on the clock of its node.
 type lastExport struct {
-	// State is a value of ops.Data.ExportState. It is "" if the node does not respond, or runs an older release that
-	// does not record exports.
+	// State is a value of ops.Data.ExportState. It is "" if the node does not respond.
 	State string        `json:"state"`
 	Age   time.Duration `json:"age,omitempty"`
 }
@@ -55,11 +54,6 @@ func (p *Part) ConfirmSave(ctx context.Context, app, node string, taken time.Tim
 	ctx, cancel := transit.WithTimeout(ctx, fullSurvey)
 	defer cancel()
 	_, err := p.local.peers.call(ctx, node, call{request: request{Op: opConfirmSave, App: app, Taken: taken}})
-	if err != nil {
-		if s, statusErr := p.local.peers.askStatus(ctx, node, app, quickSurvey); statusErr == nil && s.Export.State == "" {
-			return nil // The node's release records no exports.
-		}
-	}
 	return err
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/state/history"
 )
 
@@ -127,7 +128,7 @@ func (k *keeper) checkLive(c sticky.Claim) error {
 // checkShrinkage returns an error if the live data has lost so much that it must not replace the last copy.
 func (k *keeper) checkShrinkage() error {
 	var what string
-	if app, _ := k.Supervisor.Loaded().App(k.app); app.CopyEvery > 0 {
+	if app, _ := k.rollouts.LoadedApp(k.app); app.CopyEvery > 0 {
 		what = k.dir.DescribeShrinkage()
 	}
 	k.note(func(f *findings) { f.shrinkage = what })
@@ -140,7 +141,7 @@ func (k *keeper) checkShrinkage() error {
 func (k *keeper) adviseOnShrinkage() string {
 	return fmt.Sprintf("if that was an accident, return to that copy with supervisorctl data restore %s, and lose the "+
 		"writes since then. Otherwise accept the data as it is with supervisorctl data move %[1]s %s, "+
-		"after which new copies overwrite that copy", k.app, k.NodeName)
+		"after which new copies overwrite that copy", k.app, shellword.Quote(k.NodeName))
 }
 
 // beginChange takes the turn for a move or a restore. From then on, roll-outs of the app are refused.

@@ -30,7 +30,7 @@ type leftFinder struct {
 
 // needsOneCopy reports whether an app has data, and is not meant to have separate data on several nodes.
 func needsOneCopy(app config.App) bool {
-	return app.DeclaresData() && app.Sticky != config.StickyNever && !app.IsSpread
+	return app.HasDataFolders() && app.Sticky != config.StickyNever && !app.IsSpread
 }
 
 func (l *leftFinder) step(ctx context.Context, isActive bool) time.Duration {
@@ -95,8 +95,8 @@ func (l *leftFinder) notifyPeers(ctx context.Context, hasFiles bool) {
 			continue
 		}
 		calls.Go(func() {
-			r, err := l.peers.call(ctx, nick, call{request: q})
-			hasResponded[i] = err == nil || r.Error != "" // An older node refuses the request.
+			_, err := l.peers.call(ctx, nick, call{request: q})
+			hasResponded[i] = err == nil
 		})
 	}
 	calls.Wait()

@@ -22,19 +22,29 @@ type Marks struct {
 	mu        sync.Mutex
 	scheduler clusternode.Scheduler
 	held      map[string]bool
+	copyAges  map[string]sticky.Age
 	published map[string]sticky.Mark
 }
 
 // LoadMarks reads the marks of the node with a nick. Data that cannot be checked is not live until a later check.
 func LoadMarks(env *base.Env, folder *state.Folder, node string) *Marks {
 	store, err := datadir.Load(folder, node)
+	m := &Marks{
+		store:     store,
+		held:      map[string]bool{},
+		copyAges:  map[string]sticky.Age{},
+		published: map[string]sticky.Mark{},
+	}
 	for _, app := range store.Apps() {
-		err = errors.Join(err, statedir.AwaitDisk(folder, func() { _ = store.Dir(app).Check() }))
+		err = errors.Join(err, statedir.AwaitDisk(folder, func() {
+			_ = store.Dir(app).Check()
+			m.setCopyAge(app, datadir.NewestAge(store.Dir(app).Copies()))
+		}))
 	}
 	if err != nil {
 		env.Log.Error("cannot read the marks of the apps' data", "error", err)
 	}
-	return &Marks{store: store, held: map[string]bool{}, published: map[string]sticky.Mark{}}
+	return m
 }
 
 // connect publishes the stored marks.
@@ -60,12 +70,20 @@ func (m *Marks) AdmitApp(app string) error {
 		return errors.New("the app's data is being moved or restored")
 	case m.scheduler != nil && m.scheduler.View().IsDataWaived(app):
 		return nil
+	case m.scheduler != nil && m.hasOlderData(app):
+		return errors.New("the app's data on this node is older than its copy: see supervisorctl doctor")
 	case m.scheduler != nil && m.scheduler.View().DataPlacement(app).Beats(mark.Known):
 		return m.scheduler.View().CheckDataNode(app)
 	case mark.Known.Node != "" && !mark.Live.Is(mark.Known):
 		return errors.New("this node does not have the app's live data: see supervisorctl data " + app)
 	}
 	return nil
+}
+
+// hasOlderData reports whether a reachable node has a copy that is newer than the live data on this node. m must be
+// connected.
+func (m *Marks) hasOlderData(app string) bool {
+	return sticky.FindNewerCopy(m.store.Dir(app).LiveAge(), m.scheduler.View().DataMarks(app)) != ""
 }
 
 // lookTimeout is how long a start waits for a look at the data. After that, the last periodic check counts.
@@ -99,10 +117,23 @@ func (m *Marks) publish(app string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	mark := m.store.Dir(app).Mark()
-	mark.IsHeld = m.held[app]
+	mark.IsHeld = m.held[app] || m.holdsFor07(app)
+	mark.HasOutdatedData = m.store.Dir(app).HasOutdatedData()
+	mark.LiveAge, mark.CopyAge = m.store.Dir(app).LiveAge(), m.copyAges[app]
 	if mark != m.published[app] {
 		m.published[app] = mark
 		m.scheduler.SetDataMark(app, mark)
+	}
+}
+
+// setCopyAge sets sticky.Mark.CopyAge for the next call of publish.
+func (m *Marks) setCopyAge(app string, age sticky.Age) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if age == (sticky.Age{}) {
+		delete(m.copyAges, app)
+	} else {
+		m.copyAges[app] = age
 	}
 }
 

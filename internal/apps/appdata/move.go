@@ -40,9 +40,11 @@ func (p *Part) MoveData(
 	if nodes := listDataNodes(v, app); len(nodes) > 1 {
 		return p.gather(ctx, app, node, nodes)
 	}
-	source, err := findDataNode(v, app)
-	if err != nil {
-		return ops.DataResult{}, err
+	source := node
+	if older, _ := v.FindOlderData(app); older != node {
+		if source, err = findDataNode(v, app); err != nil {
+			return ops.DataResult{}, err
+		}
 	}
 	c := call{request: request{Op: opMove, App: app, Node: node}, progress: progress}
 	r, err := p.local.peers.callForChange(ctx, source, c)
@@ -116,6 +118,11 @@ func (m move) handOver(ctx context.Context) (next sticky.Claim, warnings []strin
 	defer end()
 	if err := m.checkComplete(ctx); err != nil {
 		return next, nil, err
+	}
+	if m.call.Node == m.NodeName && (m.Marks.hasOlderData(m.app) || m.dir.HasOutdatedData()) {
+		if err := m.acceptOlderData(ctx); err != nil {
+			return next, nil, err
+		}
 	}
 	wasFree := m.bestClaim().Node == ""
 	err = m.claim(ctx, app, "data move has chosen its node")

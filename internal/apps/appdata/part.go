@@ -46,6 +46,10 @@ type Rollouts interface {
 	DeployedApps() []string
 	IsRollingOut(app string) bool
 	IsReady() bool
+	// LoadedApp returns the version of an app that this node uses, with the copy_every that a rollback has kept.
+	LoadedApp(name string) (app config.App, isHere bool)
+	// MustStaySticky reports whether an app stays sticky even if none of its written files needs that.
+	MustStaySticky(app config.App) bool
 	// Survey lists the files that an app has written, as far as they can matter to a command.
 	Survey(ctx context.Context, app string, c survey.Command) (survey.Survey, error)
 	// ListLastingShared returns the items of the option shared that are not disposable.

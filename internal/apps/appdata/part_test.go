@@ -9,9 +9,9 @@ import (
 func TestNodesAreFollowedOnlyForApps(t *testing.T) {
 	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n1", Nick: "n1"}}
 	peer := &cluster.InstanceView{
-		Identity:       cluster.Identity{Identifier: "n2", Nick: "n2"},
-		State:          cluster.InstanceRunning,
-		KnowsDataMarks: true,
+		Identity:    cluster.Identity{Identifier: "n2", Nick: "n2"},
+		State:       cluster.InstanceRunning,
+		HasReported: true,
 	}
 	alone := &cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}
 	joined := &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, peer}}

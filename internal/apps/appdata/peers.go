@@ -54,10 +54,10 @@ func findRunning(v *cluster.View, nick string) *cluster.InstanceView {
 	return nil
 }
 
-// listKeepingNodes returns the nicks of the reachable nodes that know marks.
+// listKeepingNodes returns the nicks of the reachable nodes that have reported their marks.
 func listKeepingNodes(v *cluster.View) (nicks []string) {
 	for _, n := range v.Instances {
-		if n == v.Self || n.KnowsDataMarks && findRunning(v, n.Nick) == n {
+		if n == v.Self || n.HasReported && findRunning(v, n.Nick) == n {
 			nicks = append(nicks, n.Nick)
 		}
 	}
@@ -68,8 +68,8 @@ func checkReachable(v *cluster.View, nick string) error {
 	switch n := findRunning(v, nick); {
 	case n == nil:
 		return fmt.Errorf("the node %s is not running", nick)
-	case n != v.Self && !n.KnowsDataMarks:
-		return fmt.Errorf("the release of supvisors on %s does not support the command data: upgrade %[1]s", nick)
+	case n != v.Self && !n.HasReported:
+		return fmt.Errorf("the node %s has not reported its data yet: try again in a moment", nick)
 	}
 	return nil
 }

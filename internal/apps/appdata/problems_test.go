@@ -14,7 +14,7 @@ import (
 func newRunningView(third string) *cluster.View {
 	v := &cluster.View{}
 	for _, nick := range []string{"local", "master", third} {
-		n := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}, KnowsDataMarks: true}
+		n := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}, HasReported: true}
 		n.State, n.Modes.Master = cluster.InstanceRunning, "master"
 		v.Instances = append(v.Instances, n)
 	}
@@ -82,7 +82,7 @@ func TestNewMemberGetsTimeToInstallApp(t *testing.T) {
 	if !lacksCopyNode(v, "shop", findings{aloneAt: f.aloneAt.Add(-joinGrace)}) {
 		t.Error("no node is missed after joinGrace")
 	}
-	joined.State, joined.KnowsDataMarks = cluster.InstanceRunning, true
+	joined.State, joined.HasReported = cluster.InstanceRunning, true
 	f.trackMembers(v, "shop")
 	joined.State = cluster.InstanceStopped
 	if !lacksCopyNode(v, "shop", f) {

@@ -37,8 +37,6 @@ const (
 	opAdvise      operation = "advise"
 	opListStates  operation = "list-states"
 	opExportState operation = "export-state"
-	// opRestoreState is opRestore for a source that older nodes do not know, so that they refuse it.
-	opRestoreState operation = "restore-state"
 )
 
 // A request is the first message of a call.
@@ -102,29 +100,29 @@ var handlers = map[operation]struct {
 	access rpc.Access
 	serve  func(context.Context, *keeper, call) (response, error)
 }{
-	opStatus:       {access: rpc.Read, serve: serveStatus},
-	opMeasure:      {access: rpc.Act, serve: serveMeasure},
-	opSave:         {access: rpc.Act, serve: serveSave},
-	opConfirmSave:  {access: rpc.Act, serve: serveConfirmSave},
-	opExportCopy:   {access: rpc.Admin, serve: serveExportCopy},
-	opRestore:      {access: rpc.Admin, serve: serveRestore},
-	opClaim:        {access: rpc.Admin, serve: serveClaim},
-	opMove:         {access: rpc.Admin, serve: serveMove},
-	opReceiveMove:  {access: rpc.Admin, serve: serveReceiveMove},
-	opReceiveCopy:  {access: rpc.Read, serve: serveReceiveCopy},
-	opConfirm:      {access: rpc.Admin, serve: serveConfirm},
-	opYield:        {access: rpc.Read, serve: serveYield},
-	opAbandon:      {access: rpc.Admin, serve: serveAbandon},
-	opFindLeft:     {access: rpc.Read, serve: serveFindLeft},
-	opNoteFiles:    {access: rpc.Read, serve: serveNoteFiles},
-	opAdvise:       {access: rpc.Read, serve: serveAdvise},
-	opListStates:   {access: rpc.Read, serve: serveListStates},
-	opExportState:  {access: rpc.Act, serve: serveExportState},
-	opRestoreState: {access: rpc.Admin, serve: serveRestore},
+	opStatus:      {access: rpc.Read, serve: serveStatus},
+	opMeasure:     {access: rpc.Act, serve: serveMeasure},
+	opSave:        {access: rpc.Act, serve: serveSave},
+	opConfirmSave: {access: rpc.Act, serve: serveConfirmSave},
+	opExportCopy:  {access: rpc.Admin, serve: serveExportCopy},
+	opRestore:     {access: rpc.Admin, serve: serveRestore},
+	opClaim:       {access: rpc.Admin, serve: serveClaim},
+	opMove:        {access: rpc.Admin, serve: serveMove},
+	opReceiveMove: {access: rpc.Admin, serve: serveReceiveMove},
+	opReceiveCopy: {access: rpc.Read, serve: serveReceiveCopy},
+	opConfirm:     {access: rpc.Admin, serve: serveConfirm},
+	opYield:       {access: rpc.Read, serve: serveYield},
+	opAbandon:     {access: rpc.Admin, serve: serveAbandon},
+	opFindLeft:    {access: rpc.Read, serve: serveFindLeft},
+	opNoteFiles:   {access: rpc.Read, serve: serveNoteFiles},
+	opAdvise:      {access: rpc.Read, serve: serveAdvise},
+	opListStates:  {access: rpc.Read, serve: serveListStates},
+	opExportState: {access: rpc.Act, serve: serveExportState},
 }
 
 // serve carries out a call on this node.
 func (p *Part) serve(ctx context.Context, c call) (response, error) {
+	c.Op = convertFrom07(c.Op)
 	h, isKnown := handlers[c.Op]
 	if !isKnown || !filepath.IsLocal(c.App) || filepath.Base(c.App) != c.App {
 		return response{}, fmt.Errorf("the node does not support the request %.50q for %.100q: upgrade it", c.Op, c.App)
@@ -134,7 +132,7 @@ func (p *Part) serve(ctx context.Context, c call) (response, error) {
 		return response{}, err
 	}
 	if h.access == rpc.Admin { // These are the steps of moves and restores.
-		isFirstStep := slices.Contains([]operation{opMove, opReceiveMove, opRestore, opRestoreState}, c.Op)
+		isFirstStep := slices.Contains([]operation{opMove, opReceiveMove, opRestore}, c.Op)
 		end, err := p.delayUpgrades(ctx, c.App, isFirstStep)
 		if err != nil {
 			return response{}, err

@@ -68,7 +68,7 @@ func (p *Part) RestoreData(
 		if err != nil {
 			return none, err
 		}
-		c.Op, c.State, c.Node, c.Copy, c.Lacks = opRestoreState, s.Name, s.Node, s.Copy, s.Lacks
+		c.State, c.Node, c.Copy, c.Lacks = s.Name, s.Node, s.Copy, s.Lacks
 	}
 	node, err := chooseRestoreNode(p.local.Scheduler.View(), q, c.Node)
 	if err != nil {

@@ -49,7 +49,7 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	var calls sync.WaitGroup
 	for i, node := range nodes {
 		calls.Go(func() {
-			// The error is ignored: a node that is unreachable or runs an older release adds no notes.
+			// The error is ignored: a node that is unreachable adds no notes.
 			q := request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}
 			answer, _ := p.local.peers.call(ctx, node, call{request: q})
 			notes[i] = answer.Result.Notes

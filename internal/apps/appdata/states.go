@@ -3,7 +3,6 @@ package appdata
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -120,8 +119,7 @@ func serveListStates(ctx context.Context, k *keeper, _ call) (r response, err er
 	return r, nil
 }
 
-// collectStates returns the states on the running nodes that the caller may use, newest first. An older node reports only
-// its copies.
+// collectStates returns the states on the running nodes that the caller may use, newest first.
 func (p peers) collectStates(ctx context.Context, app string) []keptState {
 	nicks := slices.DeleteFunc(listKeepingNodes(p.scheduler.View()), func(nick string) bool {
 		return !caller.From(ctx).MayUseNode(nick)
@@ -132,18 +130,9 @@ func (p peers) collectStates(ctx context.Context, app string) []keptState {
 	var calls sync.WaitGroup
 	for i, nick := range nicks {
 		calls.Go(func() {
-			r, err := p.call(ctx, nick, call{request: request{Op: opListStates, App: app}})
+			// The error is ignored: a node that does not respond offers nothing.
+			r, _ := p.call(ctx, nick, call{request: request{Op: opListStates, App: app}})
 			found[i] = r.States
-			if err == nil {
-				return
-			}
-			older, _ := p.askStatus(ctx, nick, app, quickSurvey) // A node that does not respond offers nothing.
-			for _, c := range older.Copies {
-				found[i] = append(found[i], keptState{Copy: c.Number, DataState: ops.DataState{
-					Name: fmt.Sprintf("copy-%d-%s", c.Number, nick), Kind: ops.StateCopy, Node: nick,
-					Age: int64(c.Age.Seconds()), Size: -1, Reason: "copied from the data node",
-				}})
-			}
 		})
 	}
 	calls.Wait()

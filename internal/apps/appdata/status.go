@@ -43,7 +43,7 @@ type keptCopy struct {
 }
 
 func serveStatus(_ context.Context, k *keeper, _ call) (response, error) {
-	app, _ := k.Supervisor.Loaded().App(k.app)
+	app, _ := k.rollouts.LoadedApp(k.app)
 	s := status{IsChanging: k.turns.isChanging(), Size: k.found().size, CopyEvery: app.CopyEvery, Export: k.lastExport()}
 	r := k.dir.Record()
 	s.Known, s.Counter, s.Restored = r.Mark.Known, k.dir.Counter(r.Mark.Known), r.Restored
@@ -57,7 +57,7 @@ func serveStatus(_ context.Context, k *keeper, _ call) (response, error) {
 // serveMeasure walks the data for its size, and looks for databases outside it.
 func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error) {
 	r.Status.Export = k.lastExport()
-	app, isHere := k.Supervisor.Loaded().App(k.app)
+	app, isHere := k.rollouts.LoadedApp(k.app)
 	if !isHere { // The data outlives undeploy.
 		folders := k.dir.Record().Folders
 		r.Result.Warnings = []string{k.app + " is not deployed on " + k.NodeName + ": its data stays for the next deploy"}
@@ -66,10 +66,13 @@ func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error
 	}
 	r.Missing = k.describeMissing(ctx)
 	warnings := slices.Clone(r.Missing)
-	if k.placement().State == sticky.Lost {
+	if node, copyNode := k.Scheduler.View().FindOlderData(k.app); node != "" {
+		warnings = append(warnings, olderDataError(k.app, node, copyNode).Error())
+	} else if k.placement().State == sticky.Lost {
 		what := cmp.Or(k.dir.LostFolder(), k.dir.Record().Folders[datadir.Shared]+" or its mark")
-		warnings = append(warnings, fmt.Sprintf("%s runs, but the data in %s is gone: put it back. %s. "+
-			"To start without data, add --empty to that command", k.NodeName, what, ops.AdviseLastResort(k.app)))
+		warnings = append(warnings, fmt.Sprintf("%s runs, but the data in %s is gone, or is from before a move or a restore: "+
+			"put the current data back. %s. To start without data, add --empty to that command",
+			k.NodeName, what, ops.AdviseLastResort(k.app)))
 	} else if err := k.checkShrinkage(); err != nil {
 		warnings = append(warnings, err.Error())
 	} else if app.CopyEvery > 0 && !hasOtherMembers(k.Scheduler.View()) {
@@ -235,6 +238,9 @@ func listEligible(v *cluster.View, app string) []string {
 
 // findDataNode returns the only node with data of an app.
 func findDataNode(v *cluster.View, app string) (string, error) {
+	if node, copyNode := v.FindOlderData(app); node != "" {
+		return "", olderDataError(app, node, copyNode)
+	}
 	switch nodes := listDataNodes(v, app); {
 	case v.DataPlacement(app).State == sticky.Lost:
 		return "", fmt.Errorf("the data of %s on %s is missing or unreachable: bring it back. %s",

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // This file finds the paths that the source of a restore does not cover, and that therefore keep their live content.
@@ -69,7 +70,7 @@ func (r *restore) findUncovered(app config.App, dir string) error {
 		}
 		if isElsewhere && (wasUnshared || strings.HasSuffix(item, "/")) {
 			return fmt.Errorf("the data lacks %s, whose live files are on %s: first run supervisorctl data move %s %s",
-				name, r.previous.Node, r.app, r.NodeName)
+				name, r.previous.Node, r.app, shellword.Quote(r.NodeName))
 		}
 		r.uncovered = append(r.uncovered, name)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // interruptAfter calls operation, and ends it like a crash after a number of changes to the directory. It reports
@@ -112,6 +113,31 @@ func TestRollbackAfterSharedWasWidened(t *testing.T) {
 	if dir.Exists(UnsharedFolder) {
 		t.Error("a folder with nothing but shared links was set aside")
 	}
+}
+
+func TestSaveAfterRollbackSupersedesSharedFile(t *testing.T) {
+	dir := newTestData(t, fileTree{"releases/1/db": "stale"}).dir
+	activate := func(from Usage, to int, shared ...string) {
+		t.Helper()
+		a := Activation{Switch: Switch{Dir: dir, From: from, To: to}, WhileStopped: runDirectly}
+		a.Dir.Shared = shared
+		if err := errors.Join(a.Stage(t.Context()), a.Run(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+	}
+	activate(Usage{Folder: FolderOf(1)}, 2, "db")
+	activate(Usage{Folder: FolderOf(2), Shared: []string{"db"}}, 1)
+	earlier := time.Now().Add(-time.Hour)
+	err := errors.Join(dir.root.Chtimes("shared/db", earlier, earlier),
+		dir.root.WriteFile("releases/1/db.tmp", []byte("saved"), 0o644), dir.root.Rename("releases/1/db.tmp", "releases/1/db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	activate(Usage{Folder: FolderOf(1)}, 3, "db")
+	checkTree(t, dir, fileTree{
+		"releases/1/db": "->shared/db", "releases/2/db": "->shared/db", "releases/3/db": "->shared/db",
+		"shared/db": "saved", "unshared/shared/db": "stale",
+	})
 }
 
 func TestRollbackDoesNotUseDataThatWasSetAside(t *testing.T) {

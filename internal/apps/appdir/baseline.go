@@ -28,9 +28,9 @@ type baseline struct {
 	Disposable []string `json:"disposable,omitempty"`
 	// Generated lists the files that the daemon writes into the folder from templates.
 	Generated []string `json:"generated,omitempty"`
-	// IsOfRelease is true for a [release:x], which cannot declare disposable files. Only its databases count.
+	// IsOfRelease is true for a [release:x], whose versions have no options of their own.
 	IsOfRelease bool `json:"of_release,omitempty"`
-	// FirstUse is when prepare ended under an older daemon that recorded no baseline. It is set only if the version
+	// FirstUse is when prepare ended under an older release that recorded no baseline. It is set only if the version
 	// has been rebuilt since.
 	FirstUse time.Time `json:"first_use,omitzero"`
 }
@@ -39,14 +39,14 @@ type baseline struct {
 func (b *baseline) isPrepared(e entry) bool {
 	// A file that is copied into the folder later may have an old modification time, but its ctime is new.
 	predatesUse := !time.Unix(e.stat.Ctim.Unix()).After(b.FirstUse)
-	return b.IsOfRelease || predatesUse || b.has(e) || slices.Contains(b.Generated, e.name)
+	return predatesUse || b.has(e) || slices.Contains(b.Generated, e.name)
 }
 
 // fileStates recognizes the files that have not changed since a moment.
 type fileStates struct {
 	// Files has the sorted stamps of the regular files.
 	Files []byte `json:"files"`
-	// Databases has the contents of the SQLite databases by name. Older daemons record none.
+	// Databases has the contents of the SQLite databases by name. A baseline of an older release may lack them.
 	Databases map[string]databaseContent `json:"databases,omitempty"`
 }
 
@@ -151,8 +151,8 @@ func (d Dir) findGenerated() (names []string) {
 	return names
 }
 
-// readBaseline returns nil if an older daemon has installed the version. A damaged baseline is empty, so that all files
-// count as written.
+// readBaseline returns nil if an older release has installed the version. A damaged baseline is empty, so that all
+// files count as written.
 func (r Records) readBaseline(folder string) *baseline {
 	var b baseline
 	switch err := r.read(baselineFile(folder), &b); {

@@ -34,8 +34,10 @@ func (e entry) mayBeDatabase() bool {
 	return e.isFile() && e.stat.Size > 0 && e.stat.Size%minSQLitePage == 0
 }
 
-func (e entry) isDatabase() bool {
-	if !e.isFile() || e.stat.Size < int64(len(survey.SQLiteHeader)) {
+func (e entry) isDatabase() bool { return e.beginsWith(survey.SQLiteHeader) }
+
+func (e entry) beginsWith(header string) bool {
+	if !e.isFile() || e.stat.Size < int64(len(header)) {
 		return false
 	}
 	fd, err := e.open()
@@ -43,9 +45,9 @@ func (e entry) isDatabase() bool {
 		return false
 	}
 	defer unix.Close(fd)
-	var header [len(survey.SQLiteHeader)]byte
-	_, err = unix.Pread(fd, header[:], 0)
-	return err == nil && string(header[:]) == survey.SQLiteHeader
+	found := make([]byte, len(header))
+	_, err = unix.Pread(fd, found, 0)
+	return err == nil && string(found) == header
 }
 
 func (e entry) open() (fd int, err error) {

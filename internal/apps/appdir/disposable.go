@@ -12,33 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
-// The built-in patterns name the caches, logs and locks of common frameworks.
-var (
-	// builtInCaches also covers databases, because these names say that the content is temporary.
-	builtInCaches = []string{
-		"__pycache__/", "tmp/", "cache/", ".cache/", "/*.log", "*.pid", "celerybeat-schedule*",
-		// The lock of an installer is meant to last: without it, any visitor can install the app again.
-		"*.lock", "!*install*.lock", "!*setup*.lock", "!**/install*/*.lock", "!**/setup/*.lock",
-	}
-	// builtInMixed covers no database, because some apps keep theirs among packages, build results or logs.
-	builtInMixed = []string{packagesFolder, ".next/", "storage/framework/", "log/", "logs/"}
-	// builtInHome names what shells, package managers and browsers keep in a home folder.
-	builtInHome = []string{
-		"/.bash_history", "/.ash_history", "/.zsh_history", "/.python_history", "/.node_repl_history", "/.irb_history",
-		"/.psql_history", "/.mysql_history", "/.sqlite_history", "/.rediscli_history", "/.config/psysh/psysh_history",
-		"/.ipython/*/history.sqlite", "/.lesshst", "/.viminfo", "/.wget-hsts",
-		"/.npm/", "/.pnpm-store/", "/.local/share/pnpm/", "/.local/state/pnpm/", "/.config/configstore/update-notifier-*",
-		"/.pki/nssdb/", "/.local/share/pki/nssdb/", "cert9.db", "key4.db", "pkcs11.txt", "Crash Reports/",
-		"/.config/*-headless/scoped_dir*/", // Headless Chromium has a temporary profile while it runs.
-	}
-)
-
-// packagesFolder holds installed packages, some of which come with databases.
-const packagesFolder = "node_modules/"
-
-// standaloneFolder is a copy of a Next.js project, in which the server runs and stores its uploads.
-const standaloneFolder = ".next/standalone"
-
 // withDisposable returns c with the built-in patterns and those of a disposable option.
 func (c classifier) withDisposable(option []string) (_ classifier, err error) {
 	c.disposal, err = newDisposal(slices.Concat(builtInCaches, builtInMixed), option)
@@ -90,13 +63,6 @@ func AreDisposable(option, names []string) bool {
 		return !inData.coversPath(strings.TrimPrefix(name, "/"), false)
 	}
 	return dataErr == nil && homeErr == nil && !slices.ContainsFunc(names, isKept)
-}
-
-// SharesDatabaseName reports whether an item of ListLastingShared has the extension of a SQLite database.
-func SharesDatabaseName(app config.App) bool {
-	return slices.ContainsFunc(ListLastingShared(app), func(item string) bool {
-		return slices.Contains([]string{".sqlite", ".sqlite3", ".db"}, path.Ext(item))
-	})
 }
 
 // covers is like disposal.covers, but the built-in pattern .next/ does not extend to standaloneFolder.

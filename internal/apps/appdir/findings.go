@@ -111,9 +111,7 @@ func (t *tally) finish() (findings []survey.Finding, sharable []string) {
 			}
 		}
 		f.Items = slices.Compact(f.Items)
-		if f.Kind != survey.ChangedUpload {
-			sharable = append(sharable, f.Items...)
-		}
+		sharable = append(sharable, f.Items...)
 		// Unlike a shared folder, a disposable one may hold code.
 		for i, item := range f.Items {
 			for parent := path.Dir(path.Clean(item)); parent != "."; parent = path.Dir(parent) {
@@ -146,12 +144,12 @@ func (d Dir) adviseSharing(items []string) string {
 			shared = append(slices.DeleteFunc(shared, isCovered), item)
 		}
 	}
-	return fmt.Sprintf("set shared=%s in [app:%s] to keep such data", survey.FormatOption(shared), d.Name) +
-		d.adviseSingleProcess()
+	return fmt.Sprintf("set shared=%s in [app:%s] to keep such data", survey.FormatOption(shared), d.Name)
 }
 
 var (
-	dataFolderNames = []string{"data", "storage", "upload", "uploads", "media", "attachments"}
+	uploadFolderNames = []string{"upload", "uploads", "media", "attachments"}
+	dataFolderNames   = append([]string{"data", "storage"}, uploadFolderNames...)
 	// versionedExtensions lists the extensions of code, and of the settings and tables that come with code.
 	versionedExtensions = strings.Fields(`.php .inc .py .rb .erb .js .mjs .cjs .jsx .ts .tsx .go .pl .lua .sh .jar .class
 		.so .dll .wasm .css .twig .tpl .sql .json .yml .yaml .toml .xml .ini .conf .csv .db .sqlite .sqlite3 .mmdb`)

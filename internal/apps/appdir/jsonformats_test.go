@@ -9,6 +9,7 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[userChange](t, "user-change")
 	formattest.Check[[]string](t, "state-folders")
+	formattest.Check[[]int](t, "changed-users")
 	formattest.Check[baseline](t, "baseline")
 	formattest.Check[map[string]save](t, "saves")
 	formattest.Check[preparedRecord](t, "prepared")

@@ -41,16 +41,21 @@ func newLab(t testing.TB) *lab {
 	// Syncfs would wait for the files of all other tests.
 	l.dir.skipsSync = true
 	l.check(dir.CreateLayout(true))
+	l.pack(shippedFiles)
+	return l
+}
+
+// pack sets the archive of the versions that are built later.
+func (l *lab) pack(files fileTree) {
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)
-	for name, text := range shippedFiles {
+	for name, text := range files {
 		l.check(w.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(text))}))
 		_, err := io.WriteString(w, text)
 		l.check(err)
 	}
 	l.check(w.Close())
 	l.archive = packed.Bytes()
-	return l
 }
 
 func (l *lab) check(err error) {

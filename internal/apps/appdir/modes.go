@@ -15,8 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// This file keeps other users out of the data and the configuration in an app's path. The code stays readable, because
-// the daemon cannot know which files a web server needs.
+// This file keeps other users out of the data and the configuration in an app's path. codeaccess.go covers the code.
 
 // privatePatterns match the files that are private even if no option names them.
 var privatePatterns = []string{".env", ".env.*", ".git"}
@@ -56,17 +55,26 @@ func (d Dir) closeUnshared() error {
 	return errors.Join(d.giveToUser(UnsharedFolder), d.closeDataFolder(UnsharedFolder))
 }
 
-// AdmitUsers lets the users of the version read the app's data. A folder that an admin has opened stays open.
+// AdmitUsers lets the users of the version read the app's data and code. A folder that an admin has opened stays open.
 func (d Dir) AdmitUsers() (err error) {
 	if !d.HasSafeModes() || !d.hasOwn(sharedFolder) {
 		return nil
 	}
 	for _, name := range []string{sharedFolder, UnsharedFolder} {
-		if info, statErr := d.root.Lstat(name); statErr == nil && info.Mode()&0o007 == 0 {
+		if d.isClosed(name) {
 			err = errors.Join(err, d.closeDataFolder(name))
 		}
 	}
+	if d.isClosed(VersionsFolder) {
+		err = errors.Join(err, d.CloseCode())
+	}
 	return errors.Join(err, d.closePrivateFiles(d.root, sharedFolder))
+}
+
+// isClosed reports whether a folder exists and gives other users no rights.
+func (d Dir) isClosed(name string) bool {
+	info, err := d.root.Lstat(name)
+	return err == nil && info.Mode()&0o007 == 0
 }
 
 // closePrivateFiles restricts access to the app's file and variable files in a folder of root, which is either

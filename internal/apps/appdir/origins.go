@@ -38,11 +38,11 @@ const (
 )
 
 // A preparedRecord has the prepared files of each place outside the versions, by their absolute paths. It lacks a place
-// for which only an older daemon has run commands.
+// for which only an older release has run commands.
 type preparedRecord map[survey.Place]*fileStates
 
 // duringRun is the key in a preparedRecord for the files in HOME that have appeared or changed during a one-off command.
-// Releases up to 0.5 record them as prepared.
+// A record that an older release has stored may list them as prepared.
 const duringRun survey.Place = "run"
 
 // readPrepared treats a damaged record like a missing one.
@@ -145,7 +145,7 @@ func (o *origins) isPrepared(at *site, e entry, isDatabase bool) bool {
 	case at.isShared:
 		return slices.ContainsFunc(o.baselines(), func(b *baseline) bool { return has(&b.fileStates, e) }) ||
 			recorded == nil && o.seeds().MatchesFile(o.dir.root, sharedFolder, e.name)
-	case recorded == nil && at.place == survey.InHome: // Older daemons have guarded only these databases.
+	case recorded == nil && at.place == survey.InHome: // Older releases have guarded only these databases.
 		return !isDatabase || strings.Contains(e.name, packagesFolder)
 	}
 	return false

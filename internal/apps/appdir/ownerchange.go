@@ -34,7 +34,7 @@ func (d Dir) BeginUserChange(from Owner, sharesData bool) error {
 	if err := d.Records.write(userChangeFile, c); err != nil {
 		return err
 	}
-	if err := d.repairVersionAndHomes(); err != nil || !sharesData {
+	if err := errors.Join(d.shareCode(c), d.repairVersionAndHomes()); err != nil || !sharesData {
 		return err
 	}
 	return fileChange(func(fd int, info *unix.Stat_t) error {

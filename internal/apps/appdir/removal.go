@@ -44,7 +44,7 @@ func (d Dir) RemoveFolder(ctx context.Context, folder string) error {
 	if d.IsRebuilding {
 		return nil
 	}
-	// A folder that returned after a power cut would count as that of an older daemon, without its baseline.
+	// A folder that returned after a power cut would count as that of an older release, without its baseline.
 	if err := d.syncFolder(VersionsFolder); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // A version has a folder in place of a shared link if a command has wiped the link while no LinkGuard watched, as under
-// an older daemon. This file joins such a folder with the shared one.
+// an older release. This file joins such a folder with the shared one.
 
 // isReplacedFolder reports whether a version has a folder for data in place of the link of a shared item.
 func (d Dir) isReplacedFolder(ctx context.Context, folder, item string) bool {

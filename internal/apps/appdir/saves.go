@@ -63,7 +63,7 @@ func (d Dir) maySaveAtStop(name string) bool {
 	if d.isDatabase(shared) { // A database that has changed in place since had merely lost its link.
 		return last.AtStop || d.isEarlierSave(shared)
 	}
-	return isRecorded || d.Exists(path.Join(UnsharedFolder, shared)) // Older daemons have kept no record.
+	return isRecorded || d.Exists(path.Join(UnsharedFolder, shared)) // Older releases have kept no record.
 }
 
 // isEarlierSave reports whether a shared file has not changed since the app saved it. The app meant to replace that

@@ -21,27 +21,7 @@ import (
 // the findings have no advice about options. After an error, the result has the files that were found.
 func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, error) {
 	app := cmp.Or(s.Dir.App, &config.App{})
-	w := s.newWalker(ctx, func(p survey.Place) bool {
-		isIdle := c == survey.Auto && p == survey.InHome && app.WrittenFiles != config.RefuseWritten
-		return c.Examines(p) && !isIdle
-	})
-	carried := s.Dir.SharedFiles(s.Dir.Shared)
-	var dropped []string
-	if c.SwitchesVersion() {
-		carried, _ = s.findAdded(ctx)
-		carried = append(carried, s.findReplacedLinks(ctx).names...)
-		dropped = s.FindUnlistedLinks()
-		w.keepOnlyDropped(dropped)
-	}
-	w.skips = func(at *site, e entry) bool {
-		if at.place == survey.InVersion {
-			return findCovering(carried, e.name) != ""
-		}
-		staysShared := findCovering(s.Dir.Shared, e.name) != ""
-		isUnaffectedFile := !e.isFolder() && findCovering(dropped, e.name) == ""
-		isKept := staysShared || isUnaffectedFile
-		return at.isShared && c.SwitchesVersion() && isKept
-	}
+	w := s.newWalkerFor(ctx, c)
 	var tallies []*tally
 	bySite := map[*site]*tally{}
 	fromRun := newTally(&site{place: survey.InHome}, nil)
@@ -68,6 +48,7 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 	found := survey.Survey{
 		App:            s.Dir.Name,
 		Disposable:     app.Disposable,
+		GuardsDeploys:  s.Dir.App != nil && app.WrittenFiles != config.WarnOfWritten,
 		GuardsAllFiles: app.WrittenFiles == config.RefuseWritten,
 		IsNeverSticky:  app.Sticky == config.StickyNever,
 	}
@@ -88,8 +69,6 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 				f.Items = nil
 				f.Remedy = fmt.Sprintf("when that version is removed, the data moves to %s/%s/%s", s.Dir.Path,
 					UnsharedFolder, path.Base(t.site.path))
-			case f.Kind == survey.ChangedUpload:
-				f.Remedy = "the upload replaces that content, so copy the change into the project"
 			default:
 				f.Remedy = s.Dir.adviseSharing(sharable)
 			}
@@ -100,6 +79,33 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 		err = fmt.Errorf("cannot look for the files that the app has written: %w", err)
 	}
 	return found, err
+}
+
+// newWalkerFor returns a walker that visits only the files that can matter to a command.
+func (s Switch) newWalkerFor(ctx context.Context, c survey.Command) *walker {
+	app := cmp.Or(s.Dir.App, &config.App{})
+	w := s.newWalker(ctx, func(p survey.Place) bool {
+		isIdle := c == survey.Auto && p == survey.InHome && app.WrittenFiles != config.RefuseWritten
+		return c.Examines(p) && !isIdle
+	})
+	carried := s.Dir.SharedFiles(s.Dir.Shared)
+	var dropped []string
+	if c.SwitchesVersion() {
+		carried, _ = s.findAdded(ctx)
+		carried = append(carried, s.findReplacedLinks(ctx).names...)
+		dropped = s.FindUnlistedLinks()
+		w.keepOnlyDropped(dropped)
+	}
+	w.skips = func(at *site, e entry) bool {
+		if at.place == survey.InVersion {
+			return findCovering(carried, e.name) != ""
+		}
+		staysShared := findCovering(s.Dir.Shared, e.name) != ""
+		isUnaffectedFile := !e.isFolder() && findCovering(dropped, e.name) == ""
+		isKept := staysShared || isUnaffectedFile
+		return at.isShared && c.SwitchesVersion() && isKept
+	}
+	return w
 }
 
 // keepOnlyDropped removes the sites that the coming version still gets, and gives the others their remedies. items lists
@@ -141,6 +147,20 @@ func listHomes(app config.App) (homes []string) {
 		homes = append(homes, userpath.Of(process.App{Folder: app.Folder, UID: app.UID}, uid).Home())
 	}
 	return homes
+}
+
+// HasSQLiteData reports whether the app has written a SQLite database in its data. It ends the survey at the first one,
+// and returns false if ctx ends before.
+func (s Switch) HasSQLiteData(ctx context.Context) bool {
+	w := s.newWalker(ctx, func(p survey.Place) bool { return p == survey.InData })
+	w.skips = func(*site, entry) bool { return false }
+	err := w.run(func(f file) error {
+		if f.kind == survey.WrittenSQLite {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return errors.Is(err, fs.SkipAll)
 }
 
 // HasWrittenData reports whether the app has written a file in its data, or below one of the given items in the folder of a

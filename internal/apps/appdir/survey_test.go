@@ -148,7 +148,7 @@ func TestFilesThatAppearDuringRunAreNamed(t *testing.T) {
 
 	for c, isNamed := range map[survey.Command]bool{
 		survey.Drain: true, survey.Relocate: true, survey.DataMove: true, survey.DataSave: true,
-		survey.Deploy: false, survey.Doctor: false, survey.Auto: false, survey.Spare: false,
+		survey.Deploy: false, survey.Doctor: false, survey.Auto: false,
 	} {
 		found := l.survey(s, c)
 		warnings, refusals := found.Lines(c, survey.Warn), found.Lines(c, survey.Refuse)

@@ -10,12 +10,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
+	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -25,8 +29,10 @@ type site struct {
 	// path is absolute. name is the site's own name for the patterns of disposable.
 	path, name string
 	classifier
-	// isUploaded reports whether the archive of a version has a file. It is nil where that makes no difference.
-	isUploaded func(name string) bool
+	// uploaded returns the index of a version's archive. It is nil in other places.
+	uploaded func() archive.Index
+	// codeFolders returns the folders in which that archive has code.
+	codeFolders func() map[string]bool
 	// isForeign is true if the daemon has not made the site, so that it may hold the files of others.
 	isForeign bool
 	// mayHoldTools is true behind a link in a version. prepare makes such links to what it installs, and no Observation
@@ -38,6 +44,9 @@ type site struct {
 	// remedy becomes survey.Finding.Remedy.
 	remedy string
 }
+
+// versionFolder returns the folder of a site in the place survey.InVersion, relative to the app's path.
+func (at *site) versionFolder() string { return path.Join(VersionsFolder, path.Base(at.path)) }
 
 // A file is a regular file that a walker has classified.
 type file struct {
@@ -64,17 +73,23 @@ type walker struct {
 	// version's folder only if the next version lacks that link.
 	switchesVersion bool
 
+	// nextUpload returns the index of the next version's archive.
+	nextUpload func() archive.Index
+
 	sites   []*site
 	origins *origins
 	users   []int
 	// covered has the resolved paths that need no visit through a link.
 	covered map[string]bool
+	// waited is the time that isTransient has used.
+	waited time.Duration
 }
 
 func (s Switch) newWalker(ctx context.Context, wants func(survey.Place) bool) *walker {
 	d := s.Dir
 	used := cmp.Or(s.From.App, d.App, &config.App{Release: d.Release})
 	w := &walker{Switch: s, ctx: ctx, wants: wants, origins: s.readOrigins(ctx), covered: map[string]bool{}}
+	w.nextUpload = d.indexLater(ctx, s.next(), func(string) bool { return true })
 	w.users = append([]int{used.UID}, used.Users...)
 	if used.UID < 0 {
 		w.users[0] = os.Geteuid()
@@ -126,13 +141,11 @@ func (w *walker) run(visit func(file) error) (err error) {
 }
 
 func (w *walker) walkSite(at *site) (err error) {
-	d, folder := w.Dir, path.Join(VersionsFolder, path.Base(at.path))
+	d, folder := w.Dir, at.versionFolder()
 	walk := func(top entry) error { return w.walk(at, top, at.path, false) }
 	if at.place == survey.InVersion {
-		if d.App != nil && d.App.WrittenFiles == config.RefuseWritten {
-			uploaded := d.indexLater(w.ctx, folder, func(string) bool { return true })
-			at.isUploaded = func(name string) bool { return uploaded().HasFile(name) }
-		}
+		at.uploaded = d.indexLater(w.ctx, folder, func(string) bool { return true })
+		at.codeFolders = sync.OnceValue(func() map[string]bool { return findCodeFolders(at.uploaded()) })
 		if at.classifier, err = d.newClassifier(w.ctx, folder, folder); err != nil {
 			return err
 		}
@@ -191,14 +204,48 @@ func (w *walker) walk(at *site, e entry, location string, isParentDisposable boo
 	switch {
 	case f.kind == companion, at.isForeign && !w.mayHaveWritten(f):
 		return nil
-	case f.kind != survey.WrittenFile || at.place != survey.InVersion:
-	case e.isDatabase(): // The file is truncated, or is growing at this moment.
-		f.kind = survey.WrittenSQLite
-	case at.isUploaded != nil && at.isUploaded(e.name):
-		f.kind = survey.ChangedUpload
+	case f.kind == survey.WrittenFile && at.place == survey.InVersion:
+		f.kind = w.classifyInVersion(at, e)
 	}
 	f.isFromRun = w.origins.isFromRun(f)
 	return w.visit(f)
+}
+
+// classifyInVersion takes a closer look at a file that was written in the folder of a version.
+func (w *walker) classifyInVersion(at *site, e entry) survey.Kind {
+	switch {
+	case e.isDatabase(): // The file is truncated, or is growing at this moment.
+		return survey.WrittenSQLite
+	case e.isCompiled(): // Every node builds it again, and no advice may share its folder.
+		return survey.Prepared
+	case at.looksDisposable(e), w.switchesVersion && w.isTransient(e):
+		return survey.Disposable
+	case w.isInNext(at.versionFolder(), e.name):
+		return survey.Prepared
+	case !at.uploaded().HasFile(e.name):
+		return survey.WrittenFile
+	case at.uploaded().MatchesFile(w.Dir.root, at.versionFolder(), e.name):
+		return survey.Prepared // A tool has written the same content again.
+	}
+	return survey.ChangedUpload
+}
+
+// transientTime is how long a survey waits in all for new files to vanish.
+const transientTime = 250 * time.Millisecond
+
+// isTransient reports whether a file that has just been written vanishes at once. An app that saves by renaming has such
+// a file again and again, which must not refuse a deploy by chance.
+func (w *walker) isTransient(e entry) bool {
+	const interval = 5 * time.Millisecond
+	if time.Since(time.Unix(e.stat.Mtim.Unix())).Abs() > transientTime {
+		return false
+	}
+	err := e.readStat()
+	for err == nil && w.waited < transientTime && wakeup.Sleep(w.ctx, interval) {
+		w.waited += interval
+		err = e.readStat()
+	}
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // walkFolder counts a folder of a version that cannot be read as one written file, because its removal sets it aside.

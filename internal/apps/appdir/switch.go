@@ -60,9 +60,10 @@ func (s Switch) sources() []string {
 // their data.
 func (s Switch) findAdded(ctx context.Context) (added []string, data *liveData) {
 	if len(s.sources()) > 0 {
+		saves := s.findUnlistedSaves(ctx)
 		// The order puts a database before its companions.
 		added = slices.DeleteFunc(slices.Sorted(slices.Values(s.Dir.Shared)), func(item string) bool {
-			return slices.Contains(s.From.Shared, item) && !s.canRejoin(ctx, item)
+			return slices.Contains(s.From.Shared, item) && !s.canRejoin(ctx, item) || slices.Contains(saves, item)
 		})
 	}
 	return added, newLiveData(ctx, s.Dir, added, s.sources()...)
@@ -70,11 +71,31 @@ func (s Switch) findAdded(ctx context.Context) (added []string, data *liveData) 
 
 // findReplacedLinks examines the shared files of the version in use.
 func (s Switch) findReplacedLinks(ctx context.Context) replacedLinks {
-	links := replacedLinks{liveData: newLiveData(ctx, s.Dir, s.From.Shared, s.sources()...)}
+	items := slices.Concat(s.From.Shared, s.findUnlistedSaves(ctx))
+	links := replacedLinks{liveData: newLiveData(ctx, s.Dir, items, s.sources()...)}
 	if len(links.sources) > 0 {
-		links.names = s.Dir.SharedFiles(s.From.Shared)
+		links.names = s.Dir.SharedFiles(items)
 	}
 	return links
+}
+
+// findUnlistedSaves returns the shared files of the coming version whose links the version in use has replaced by newer
+// files, although it does not list them. A version has such links after a rollback, and after a failed deploy. Databases
+// do not count, because a program that has lost its link creates an empty one.
+func (s Switch) findUnlistedSaves(ctx context.Context) []string {
+	if len(s.sources()) == 0 {
+		return nil
+	}
+	d, folder := s.Dir, s.From.Folder
+	sharedLater, _ := d.Records.readSharedLater(NumberOf(folder)) // Without the record, the file is set aside.
+	data := newLiveData(ctx, d, sharedLater, folder)
+	isSave := func(name string) bool {
+		own, shared := path.Join(folder, name), path.Join(sharedFolder, name)
+		return slices.Contains(d.Shared, name) && !slices.Contains(s.From.Shared, name) &&
+			d.hasOwnFile(own) && d.hasOwnFile(shared) && d.HasContent(shared) && !d.isDatabase(shared) &&
+			d.modTime(own).After(d.modTime(shared)) && data.isLive(folder, name)
+	}
+	return slices.DeleteFunc(slices.Clone(sharedLater), func(name string) bool { return !isSave(name) })
 }
 
 // mustStopFor reports whether the app has to stop while the links of its shared files are restored.
@@ -148,7 +169,7 @@ func (s Switch) Stage(ctx context.Context) error {
 }
 
 // Watch protects the shared files that the running versions save while they are being replaced, or later. kept lists
-// the folders of the other versions, in which an older daemon may have left copies.
+// the folders of the other versions, in which an older release may have left copies.
 func (s Switch) Watch(ctx context.Context, kept []string) error {
 	links := s.findReplacedLinks(ctx)
 	return s.Dir.Records.addSharedLater(slices.Concat(links.sources, kept), links.names)

@@ -27,11 +27,14 @@ type classifier struct {
 }
 
 // newClassifier returns the classifier for a version's folder, whose files are now in location. It applies the
-// disposable option of d.App, or else that of the version itself.
+// disposable option of d.App or of a release's section, or else that of the version itself.
 func (d Dir) newClassifier(ctx context.Context, folder, location string) (c classifier, err error) {
 	var option []string
 	if b := d.Records.readBaseline(folder); b != nil {
 		option = b.Disposable
+		if b.IsOfRelease {
+			option = d.Disposable
+		}
 		c.isPreparedDatabase = b.hasDatabase
 		c.isPrepared = b.isPrepared
 	} else {
@@ -48,7 +51,7 @@ func (d Dir) newClassifier(ctx context.Context, folder, location string) (c clas
 	return c.withDisposable(option)
 }
 
-// predatesUse stands in for the baseline of a version that an older daemon has installed. That daemon has written the
+// predatesUse stands in for the baseline of a version that an older release has installed. That release has written the
 // version's configuration among the records after prepare had ended, so newer files are the app's. Without that record,
 // the function returns true for all files.
 func (d Dir) predatesUse(folder string) func(entry) bool {

@@ -52,7 +52,7 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 	}, {
 		name: "uploads",
 		kept: fileTree{"media/2026/a": "A", "media/b": "B", "public/uploads/c": "C", "app.py": "edit"},
-		want: []string{"1 file app.py", "2 file media/", "1 file public/uploads/"},
+		want: []string{"1 changed app.py", "2 file media/", "1 file public/uploads/"},
 	}, {
 		name: "uploads of a standalone Next.js server", disposable: []string{"/admin/.next/"},
 		built: ".next/standalone/server.js",
@@ -200,11 +200,15 @@ func TestDroppedStateDirectoryWithDatabaseIsRefused(t *testing.T) {
 	l := newLab(t)
 	l.check(errors.Join(l.write("kept/db", database("")), l.write("dropped/db", database("")), l.write("plain/a", "A")))
 	used := []config.StateDirectory{{Name: "kept"}, {Name: "dropped"}, {Name: "plain"}}
-	l.dir.App.StateDirectories = used[:1]
+	l.dir.App.StateDirectories, l.dir.App.WrittenFiles = used[:1], config.WarnOfWritten
 	from := Usage{App: &config.App{StateDirectories: used}, StateParent: l.dir.Path}
 	got := l.refusals(Switch{Dir: l.dir, From: from}, survey.Deploy)
 	if len(got) != 1 || !strings.Contains(got[0], "state_directory=dropped") {
 		t.Errorf("got %q, want one refusal for the folder dropped", got)
+	}
+	l.dir.App.WrittenFiles = ""
+	if got := l.refusals(Switch{Dir: l.dir, From: from}, survey.Deploy); len(got) != 2 {
+		t.Errorf("without written_files=warn: got %q, want a refusal for each of the two folders", got)
 	}
 }
 

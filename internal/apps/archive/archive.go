@@ -50,8 +50,8 @@ func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string,
 	if err := t.setOwnerAndMode(".", 0o755); err != nil {
 		return err
 	}
-	// Check rejects a tar archive without its end marker, but older daemons accepted such archives. Unpack
-	// accepts them too, because a node may have to catch up with such a release.
+	// Check rejects a tar archive without its end marker, but older releases accepted such archives. Unpack
+	// accepts them too, because a node may have to catch up with such a stored version.
 	if err := readEntries(ctx, archive, t.add); err != nil && !errors.Is(err, errNoEndMarker) {
 		return err
 	}

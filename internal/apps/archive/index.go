@@ -3,9 +3,11 @@ package archive
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"io"
 	"io/fs"
+	"iter"
 	"os"
 	"path"
 	"strings"
@@ -57,6 +59,23 @@ func describeContent(r io.Reader) (indexEntry, error) {
 func (x Index) HasFile(name string) bool {
 	e, isKnown := x.entries[name]
 	return isKnown && e.kind.IsRegular()
+}
+
+// Files returns the names of the regular files.
+func (x Index) Files() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for name, e := range x.entries {
+			if e.kind.IsRegular() && !yield(name) {
+				return
+			}
+		}
+	}
+}
+
+// HasContent reports whether the archive has a regular file with a SHA-256, which is given in hexadecimal.
+func (x Index) HasContent(name, sum string) bool {
+	e := x.entries[name]
+	return x.HasFile(name) && strings.HasPrefix(sum, hex.EncodeToString(e.sum[:]))
 }
 
 // MatchesFile is like Matches for a regular file. Its cost does not depend on the size of the index.

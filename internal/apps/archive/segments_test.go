@@ -105,7 +105,7 @@ func TestIsPacked(t *testing.T) {
 	}
 	var plain, whole, flushed bytes.Buffer
 	plain.ReadFrom(r)
-	w := gzip.NewWriter(&whole) // Older clients write the same gzip header as Pack.
+	w := gzip.NewWriter(&whole) // Package gzip writes the same header as Pack.
 	w.Write(plain.Bytes())
 	w.Close()
 	w.Reset(&flushed)

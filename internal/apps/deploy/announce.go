@@ -110,6 +110,8 @@ func resultRecord(r rollout.Rollout) history.Record {
 		Began:     history.FormatTime(time.UnixMilli(r.ID.StartedAt)),
 		Versions:  []string{titleWithFile(r.Subject, r.To)},
 		HasFailed: record.Alarm == config.NotifyRolloutFailed && record.Result != history.ResultCancelled,
+
+		IsRollback: r.IsRollback,
 	}
 	if r.Phase != rollout.Done {
 		record.Span.Versions = append(record.Span.Versions, titleWithFile(r.Subject, r.From))

@@ -81,14 +81,19 @@ func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
 	if err != nil {
 		return err
 	}
-	adminSum := t.Version.App.AdminSum
-	if isAdmin(author) { // If this node lowers the author's role, the version must not set its own limits.
-		adminSum = t.Inventory.Committed.App.AdminSum
-	}
-	if err := a.checkLimits(ctx, author, name, adminSum, manifest); err != nil {
+	if err := a.checkLimits(ctx, author, name, limitingSum(t), manifest); err != nil {
 		return fmt.Errorf("it was deployed by %s: %w", author, err)
 	}
 	return nil
+}
+
+// limitingSum returns the checksum of the manifest that limits the author of a task's version, if the author is no admin
+// on this node.
+func limitingSum(t rollout.Task) string {
+	if isAdmin(t.Rollout.AuthorOf(t.Version)) { // If this node lowers the role, the version must not set its own limits.
+		return t.Inventory.Committed.App.AdminSum
+	}
+	return t.Version.App.AdminSum
 }
 
 // operatorsOf returns the sorted names of the non-admin users, tokens and proxy logins that may deploy an app.

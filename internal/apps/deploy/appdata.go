@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path/filepath"
 
+	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
 	"github.com/supvisors/supvisors/internal/apps/appdir"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
@@ -19,8 +20,6 @@ type DataKeeper interface {
 	// Claim makes this node the data node of an app, and waits until all running nodes know that. It fails if the app has
 	// another data node.
 	Claim(ctx context.Context, app config.App) error
-	// ClaimIfWritten searches at once for files that make the version in use sticky.
-	ClaimIfWritten(ctx context.Context, app string)
 	// Locate looks for the data that an undeployed app has left on this node. It fails if the data is in another path than
 	// that of the coming version.
 	Locate(ctx context.Context, next config.App) error
@@ -70,7 +69,7 @@ func (a *apps) claimData(ctx context.Context, app config.App, t rollout.Task) er
 }
 
 // releaseData runs when a node has committed a version or has rolled it back. The data node ends the app's stickiness
-// if the version in use asks for that, or if only a failed version has made the app sticky. Any node
+// if a deploy has asked for that, or if only a failed version has made the app sticky. Any node
 // ends it once a version that has waived the data is committed.
 func (a *apps) releaseData(t rollout.Task) error {
 	r, name := &t.Rollout, t.Rollout.Subject.Name()
@@ -80,17 +79,32 @@ func (a *apps) releaseData(t rollout.Task) error {
 	app, _ := a.local.Supervisor.Loaded().App(name)
 	p := a.scheduler.View().DataPlacement(name)
 	hasFailedClaim := t.Action == rollout.Prune && r.DataGeneration == p.Generation && !r.Complete().Is(r.To)
-	mayRunAnywhere := app.Sticky == config.StickyNever && p.State != sticky.Lost // Otherwise, it would start without data.
+	// A rollback keeps the app sticky. So does lost data, without which the app would otherwise start.
+	mayRelease := !r.ReusesVersion && r.Complete().Is(r.To) && p.State != sticky.Lost
 	switch {
 	case r.WaivedGeneration > 0 && r.Complete().Is(r.To):
 		return a.data.ReleaseGeneration(a.local.ctx, name, r.WaivedGeneration)
 	case p.Node != a.local.NodeName:
-	case hasFailedClaim, mayRunAnywhere:
+	case hasFailedClaim, mayRelease && (app.Sticky == config.StickyNever || a.hasDroppedData(t, app)):
 		return a.data.Release(a.local.ctx, name)
 	case t.Action == rollout.Commit && app.Sticky == config.StickyAuto:
 		a.data.ReleaseIfDisposable(a.local.ctx, app)
 	}
 	return nil
+}
+
+// hasDroppedData reports whether a deploy has replaced a version that was sticky because it declared data, and the new
+// version, app, neither declares data nor has a file that would make it sticky again.
+func (a *apps) hasDroppedData(t rollout.Task, app config.App) bool {
+	if t.Rollout.From.Number == 0 || appdir.DeclaresData(app) {
+		return false
+	}
+	t.Version = t.Rollout.From
+	if former, _, err := a.readSection(t); err != nil || !dropsData(former, app) {
+		return false
+	}
+	found, err := a.survey(a.local.ctx, app.Name, survey.Auto)
+	return err == nil && len(found.Select(survey.Auto, survey.Refuse)) == 0
 }
 
 // displacedCopiesPrefix begins the name of the folder for the copies and the former data of a displaced app.

@@ -25,7 +25,7 @@ const maxWarningBytes = 1000
 
 func parseForLint(name string, manifest files) (lint.App, error) {
 	text := config.UnmarkAppFile(manifest[config.AppFile])
-	doc, err := ini.Parse(name+"/"+config.AppFile, string(text))
+	doc, err := ini.ParseStored(name+"/"+config.AppFile, string(text))
 	return lint.App{Name: name, Document: doc, Text: text}, err
 }
 
@@ -40,13 +40,14 @@ func lintUpload(ctx context.Context, upload appArchive, cfg *config.Config) []st
 	app.Code = func(names []string, maxBytes int64, found func(string, fs.FileMode, []byte)) error {
 		return upload.contents.ReadHeads(ctx, names, maxBytes, found)
 	}
-	return warningsOf(lint.CheckApp(ctx, app, machineForApps(cfg)))
+	return warningsOf(lint.CheckApp(ctx, app, machineForApp(cfg, upload.Name)))
 }
 
-// machineForApps returns this host with the environment that apps get, because a warning may quote an expanded option.
-func machineForApps(cfg *config.Config) lint.Machine {
+// machineForApp returns this host with the environment that a new version of an app inherits, because a warning may
+// quote an expanded option.
+func machineForApp(cfg *config.Config, name string) lint.Machine {
 	machine := lint.ThisMachine()
-	machine.Environ = cfg.Credentials.RemoveFrom(machine.Environ)
+	machine.Environ = cfg.PlanInheritance(name).Withheld.RemoveFrom(cfg.Credentials.RemoveFrom(machine.Environ))
 	for _, v := range cfg.EnvironmentForApps() {
 		machine.Environ = append(machine.Environ, v.Name+"="+v.Value.Reveal())
 	}
@@ -63,13 +64,10 @@ func lintOnNode(
 	if err != nil || !isHere {
 		return nil
 	}
-	machine := machineForApps(cfg)
-	own := slices.DeleteFunc(slices.Clone(cfg.Warnings), func(p config.Problem) bool {
-		return p.Pos.File != name+"/"+config.AppFile
-	})
+	machine := machineForApp(cfg, name)
 	app.Folder, app.Local = local.Folder, &local
 	problems := problemsOfApp(app, machine, disclosures)
-	warnings := problems.describeWarnings(own)
+	warnings := problems.describeWarnings(warningsOfApp(cfg, name))
 	if len(local.OtherSections) == 0 { // Otherwise a name may be that of a program on other nodes.
 		warnings = append(warnings, problems.formatAll(cfg.UnmatchedInNotify(app.Document, name, cfg.KnownNames()))...)
 	}
@@ -93,4 +91,11 @@ func warningsOf(findings []lint.Finding) (warnings []string) {
 		}
 	}
 	return limitLinesTo(maxAppWarnings, warnings)
+}
+
+// warningsOfApp returns the warnings of a configuration that are about the file of one app.
+func warningsOfApp(cfg *config.Config, name string) []config.Problem {
+	return slices.DeleteFunc(slices.Clone(cfg.Warnings), func(p config.Problem) bool {
+		return p.Pos.File != name+"/"+config.AppFile
+	})
 }

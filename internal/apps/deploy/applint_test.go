@@ -35,7 +35,7 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 		"command=./db\nexclusive=true":                        "",
 		"command=./db\nexclusive=true\nstopwaitsecs=600":      "600 s is longer than the lease",
 		"command=./db\nexclusive=true\npre_stop=./db":         "is longer than the lease",
-		"command=./db\nexclusive=true\nstopwaitsecs=12":       "raise ownership_lease to 30 or more",
+		"command=./db\nexclusive=true\nstopwaitsecs=12":       "raise ownership_lease",
 		"command=./db\ntakeover_check=./db":                   "it is ignored",
 	} {
 		dir := t.TempDir()

@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -120,16 +121,51 @@ func (p *Part) planSet(ctx context.Context, q methods.SetRequest) (plan setPlan,
 		t.warnings.add(c.master,
 			"the Master is left out of the roll-out, so it will not apply these rules: set fleet=true there")
 	}
+	t.refuseNewTypos(c)
+	if q.Files != nil {
+		t.refuseNewUnplacedJobs(c, p.view())
+		t.planSetMigrations(c, p.deps.Scheduler.View(), p.sets.findEditedMigrations(ctx, c.rollouts, subject, set), q.Force)
+	}
 	plan.order, plan.Errors, plan.Warnings = t.Request, t.errors.lines(), t.warnings.lines()
 	counts, pending := t.DescribeReplicas()
 	plan.proposal = t.proposal
 	plan.Replicas = counts
+	plan.Migrations = t.DescribeMigrations()
+	plan.Overrides = t.describeOverrides(p.deps.Scheduler.View())
+	for _, c := range t.CarriedStops {
+		plan.StayStopped = append(plan.StayStopped, c.Program.String())
+	}
+	plan.HasUndefinedDependency, plan.DrainedNodes = t.hasUndefinedDependency, t.drainedNodes
+	plan.Copies = listNewCopies(plan.Nodes, t.Replicas, rules)
 	plan.Seconds = int(t.estimateDuration().Seconds())
 	plan.Warnings = slices.Concat(plan.Warnings, pending, autostartWarnings(t.preflights))
 	for _, problem := range config.UnmatchedSelectors(limits, c.names) {
 		plan.Warnings = append(plan.Warnings, problem.String())
 	}
 	return plan, nil
+}
+
+// listNewCopies returns the processes that a set adds to every node of a cluster, unless it changes their count of
+// replicas or the rules of their group. If only some nodes get a process, the user has chosen those nodes.
+func listNewCopies(nodes []ops.NodePlan, replicas []cluster.ReplicaChange, rules []ruleChange) (names []string) {
+	copies := map[string]int{}
+	for _, node := range nodes {
+		for _, step := range node.Steps {
+			if isSection := strings.HasPrefix(step.Name, "["); step.Action == "add" && !isSection {
+				copies[step.Name]++
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(copies)) {
+		program := process.ParseNamespec(name)
+		changesCount := func(c cluster.ReplicaChange) bool { return c.Program == program && c.DescribeCount() != "" }
+		changesRules := func(c ruleChange) bool { return c.Application == program.Group }
+		isOnEveryNode := len(nodes) > 1 && copies[name] == len(nodes)
+		if isOnEveryNode && !slices.ContainsFunc(replicas, changesCount) && !slices.ContainsFunc(rules, changesRules) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // estimateDuration returns the sum of the soaks that follow each other in the roll-out of a set. It leaves out the time

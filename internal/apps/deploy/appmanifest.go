@@ -138,6 +138,9 @@ func (a *apps) isInstalled(name string, v rollout.Version) bool {
 func (a *apps) install(name string, v rollout.Version) error {
 	if v.Number > 0 && !a.isInstalled(name, v) {
 		manifest, err := a.readManifest(name, v.App.ManifestSum)
+		if err == nil { // This comes first, because an installed version without the file inherits everything.
+			err = a.storeInheritance(a.local.configuration(), name, v.Number, manifest)
+		}
 		if err == nil {
 			err = manifest.write(a.path(name, strconv.Itoa(v.Number)))
 		}
@@ -182,7 +185,7 @@ func (a *apps) readPointer(name string) int {
 	return number
 }
 
-// pruneManifests removes the manifests, numbered folders and pointer files that none of the versions needs. A failed
+// pruneManifests removes the manifests, and the numbered folders and files, that none of the versions needs. A failed
 // version needs only its manifest.
 func (a *apps) pruneManifests(name string, versions []rollout.Version, failed []failedVersion) (err error) {
 	isNeeded := map[string]bool{strconv.Itoa(a.readPointer(name)): true}
@@ -196,7 +199,7 @@ func (a *apps) pruneManifests(name string, versions []rollout.Version, failed []
 	}
 	entries, _ := os.ReadDir(a.path(name, "")) // Without the folder there is nothing to remove.
 	for _, e := range entries {
-		stem := strings.TrimSuffix(e.Name(), pointerSuffix)
+		stem := strings.TrimSuffix(strings.TrimSuffix(e.Name(), pointerSuffix), configfiles.InheritanceSuffix)
 		number, _ := strconv.Atoi(stem)
 		if (number > 0 || strings.HasSuffix(e.Name(), manifestSuffix)) && !isNeeded[stem] {
 			err = errors.Join(err, os.RemoveAll(a.path(name, e.Name())))
@@ -277,7 +280,7 @@ func (a *apps) readSection(t rollout.Task) (app config.App, isHere bool, err err
 // readSectionAndTargets is like readSection, and also returns the targets of the version's templates.
 func (a *apps) readSectionAndTargets(t rollout.Task) (app config.App, targets []string, isHere bool, err error) {
 	name, v := t.Rollout.Subject.Name(), t.Version
-	draft := config.AppSource{Name: name, Version: v.Number, MayUseCredentials: a.mayUseCredentials(t)}
+	draft := config.AppSource{Name: name, Version: v.Number, InheritanceFile: a.findInheritance(name, v)}
 	read := func(cfg *config.Config) error {
 		app, isHere = cfg.App(name)
 		targets = a.targetsIn(name, cfg)
@@ -285,6 +288,7 @@ func (a *apps) readSectionAndTargets(t rollout.Task) (app config.App, targets []
 	}
 	manifest, err := a.readManifest(name, v.App.ManifestSum)
 	if err == nil {
+		draft.MayAskFor = a.listAskableInTask(t, manifest)
 		err = a.withDraft(draft, manifest, read)
 	}
 	if err == nil && app.NeedsAccount {

@@ -2,18 +2,15 @@ package deploy
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/apps/appdir"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// This file keeps the commands of an app near its local data, and warns if that data is on several nodes.
+// This file keeps the commands of an app near its local data, and finds the nodes that have such data.
 
 // preferReplicaNodes sorts the nodes that have a replica after the roll-out before the others.
 func (t *draftOrder) preferReplicaNodes(nodes []string) {
@@ -55,26 +52,11 @@ func (t *draftOrder) chooseAppMigrator(first string) string {
 	nodes := append([]string{t.Source}, t.Nodes...)
 	t.preferReplicaNodes(nodes)
 	for _, node := range append([]string{first}, nodes...) {
-		if migrates := t.preflights[node].Migrates; migrates != nil && *migrates {
+		if t.preflights[node].Migrates {
 			return node
 		}
 	}
 	return ""
-}
-
-// findLocalData describes the lasting files that the programs of an app have on this node.
-func findLocalData(cfg *config.Config, name string) (places []string) {
-	app, _ := cfg.App(name)
-	group, hasPrograms := cfg.Group(name)
-	if hasPrograms && len(app.Shared) > 0 {
-		places = append(places, "shared ("+listNames(app.Shared)+")")
-	}
-	for _, t := range group.Replicated {
-		if folders := t.First.Protection.State; len(folders) > 0 {
-			places = append(places, "state_directory ("+listNames(folders)+")")
-		}
-	}
-	return places
 }
 
 // hasWrittenData reports whether the programs of an app have written lasting files on this node. nextShared is the shared
@@ -89,38 +71,6 @@ func (a *apps) hasWrittenData(name string, nextShared []string) (found bool) {
 		})
 	}
 	return found
-}
-
-// warnAboutLocalData returns a warning for local data that several nodes can have, or that replicas leave behind.
-func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
-	if t.DataNode != "" || t.awaitsData {
-		return nil
-	}
-	var places nodeMessages
-	for _, node := range t.Nodes {
-		places.add(node, t.preflights[node].LocalData...)
-	}
-	writers, left := t.findWriters(), t.findAbandoned()
-	if len(writers) > 0 {
-		keepsApp := func(node string) bool { return len(t.preflights[node].Replicas.Programs) > 0 }
-		left = slices.DeleteFunc(slices.Clone(writers), keepsApp)
-	}
-	for _, place := range places.texts {
-		nodes := places.nodes[place]
-		t.preferReplicaNodes(nodes)
-		limits := t.preflights[nodes[0]].Limits
-		isPinned := len(limits) > 0 &&
-			!slices.ContainsFunc(limits, func(s config.NodeSelector) bool { return s.Value != nodes[0] })
-		if len(left) > 0 {
-			warnings = append(warnings, fmt.Sprintf("the app leaves %s, and the data in %s stays behind: "+
-				"copy it to %s, or keep the app there with nodes=%s", listNames(left), place, listNames(nodes),
-				strings.Join(left, ",")))
-		} else if len(nodes) > 1 || len(c.unreachable)+len(t.Sick) > 0 && !isPinned {
-			warnings = append(warnings, fmt.Sprintf("each node has its own data in %s, and a replica that moves leaves "+
-				"it behind: if the app needs one copy, %s", place, adviseNode(t.Subject.Name(), writers, nodes[0])))
-		}
-	}
-	return warnings
 }
 
 // warnAboutUnseenData adds a warning if a program will move to other nodes because the roll-out leaves out all its
@@ -160,17 +110,8 @@ func (t *draftOrder) warnAboutUnseenData(v *cluster.View, last rollout.Rollout, 
 	}
 }
 
-// adviseNode tells the user how to keep an app on one node. It names fallback if no node has written data.
-func adviseNode(app string, writers []string, fallback string) string {
-	advice := "set sticky=true in [app:" + app + "], with copy_every=1h for a backup on another node; "
-	if len(writers) > 1 {
-		return advice + "compare the data on " + listNames(writers) + ", and choose one with data move or nodes="
-	}
-	node := append(writers, fallback)[0]
-	return advice + "unless it runs only on " + node + ", also set nodes=" + node + " for that deploy"
-}
-
-// findWriters returns the nodes on which the app has written data. An older daemon counts if it has a replica.
+// findWriters returns the nodes on which the app has written data. A node that has not looked counts if it has a
+// replica.
 func (t *draftOrder) findWriters() []string {
 	isHolder := map[string]bool{}
 	for _, change := range t.Replicas {
@@ -184,17 +125,4 @@ func (t *draftOrder) findWriters() []string {
 		}
 		return !isHolder[node]
 	})
-}
-
-// findAbandoned returns the nodes that have replicas of the app, but none of its programs after the roll-out.
-func (t *draftOrder) findAbandoned() (nodes []string) {
-	for _, change := range t.Replicas {
-		for _, node := range change.Holders {
-			if s, takesPart := t.preflights[node]; takesPart && len(s.Replicas.Programs) == 0 {
-				nodes = append(nodes, node)
-			}
-		}
-	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -76,7 +77,7 @@ func (a *apps) claimPath(dir appdir.Dir, t rollout.Task) error {
 		return dir.RepairOwners()
 	case dir.App.HasOwnAccount(): // A program that the daemon does not know may still use the files.
 		return fmt.Errorf("%s belongs to the user %d: set user, or run chown -R %s: %s",
-			config.AppSharedFolder, former.UID, dir.User, dir.Path)
+			config.AppSharedFolder, former.UID, dir.User, shellword.Quote(dir.Path))
 	}
 	return nil
 }
@@ -120,12 +121,17 @@ func (a *apps) transferPath(name string, before *config.Config) error {
 }
 
 // settleOwners runs after a roll-out. It takes the data back from the user of a version that has never started, and
-// closes the folders of an undeployed app, also after a failed attempt to deploy it again.
+// closes the code to former users. It also closes the folders of an undeployed app, even after a failed attempt to
+// deploy it again.
 func (a *apps) settleOwners(t rollout.Task, isHeld bool) {
 	name := t.Rollout.Subject.Name()
 	records := a.records(name)
 	if records.HasUserChange() {
 		a.repairOwners(name)
+	}
+	if app, isHere := a.local.Supervisor.Loaded().App(name); isHere {
+		err := a.inPathOf(&app, appdir.Dir.DismissFormerUsers)
+		a.local.recordFailure(a.local.ctx, "the code of "+name+" stays open to a former user", err)
 	}
 	isGone := t.Inventory.Committed.Number == 0 && (t.Rollout.IsRemoval() || records.WasUnlocked())
 	if !isGone || isHeld || !canChangeOwners() {

@@ -60,9 +60,8 @@ func (a *apps) createPath(app *config.App, t rollout.Task) (appdir.Dir, error) {
 	if err == nil {
 		err = a.claimPath(dir, t)
 	}
-	// A path without versions is new, or has only data that was restored or left by an undeployed app.
-	if err == nil && t.Version.App.HasSafeModes && !dir.HasContent(appdir.VersionsFolder) && !dir.HasSafeModes() {
-		err = dir.EnableSafeModes()
+	if err == nil {
+		err = closeNewPath(dir, t)
 	}
 	if err == nil {
 		err = dir.AdmitUsers()
@@ -72,6 +71,21 @@ func (a *apps) createPath(app *config.App, t rollout.Task) (appdir.Dir, error) {
 		return appdir.Dir{}, fmt.Errorf("path of [app:%s]: %s: %w", app.Name, app.Path, err)
 	}
 	return dir, nil
+}
+
+// closeNewPath closes a path without versions to other users, as far as the app's first deploy has decided. Such a path
+// is new, or has only data that was restored or left by an undeployed app.
+func closeNewPath(dir appdir.Dir, t rollout.Task) (err error) {
+	if dir.HasContent(appdir.VersionsFolder) {
+		return nil
+	}
+	if t.Version.App.HasSafeModes && !dir.HasSafeModes() {
+		err = dir.EnableSafeModes()
+	}
+	if t.Version.App.HasClosedCode || isFirstDeployUnder07(t) {
+		err = errors.Join(err, dir.CloseCode())
+	}
+	return err
 }
 
 // recordPath writes pathFile. If the node has missed the undeploy of an earlier app of that name, recordPath first

@@ -73,8 +73,6 @@ func (a *apps) groupsOf(name string, cfg *config.Config) func(group string) bool
 
 func (a *apps) addStatus(_ caller.Caller, s *nodeStatus) {
 	s.SetAside = a.local.asideApps().secretNames()
-	s.KnowsApps = true
-	s.KnowsPace = true
 	for subject := range s.Inventories {
 		if _, isHere := a.local.Supervisor.Loaded().App(subject.Name()); subject.Kind() == rollout.App && !isHere {
 			s.Links[subject] = "" // The node uses no version.
@@ -208,7 +206,6 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
 	defer readers.Resume()
-	warnOfLateWrites := a.watchLateWrites(t, trial)
 	collectSharedFiles, watchErr := a.watchSharedFiles(t, trial)
 	resume, err := a.switchShared(t, trial)
 	defer resume()
@@ -224,7 +221,6 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 		a.outcomes.Delete(name)
 		return err
 	}
-	defer warnOfLateWrites()
 	if t.Version.Number == 0 {
 		a.stopCommands(name)
 		trial.EndRuns()

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,9 +12,9 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/apps/appdata/survey"
 	"github.com/supvisors/supvisors/internal/apps/appdir"
+	"github.com/supvisors/supvisors/internal/apps/archive"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
 // This file refuses or reports the loss of the files that an app has written.
@@ -40,7 +41,7 @@ func (a *apps) survey(ctx context.Context, name string, c survey.Command) (found
 // guardSwitch returns the refusals and the warnings about the files that a version would not get.
 func (a *apps) guardSwitch(
 	ctx context.Context, dir appdir.Dir, to int, c survey.Command,
-) (refusals, warnings []string, err error) {
+) (refusals []survey.Message, warnings []string, err error) {
 	s := a.newSwitch(dir, to)
 	if a.rollouts.snapshot().Inventories[a.subject(dir.Name)].Committed.Number == 0 {
 		s.RecallLastUse(a.data.ListIdleStateDirectories(dir.Name))
@@ -50,13 +51,13 @@ func (a *apps) guardSwitch(
 		// The app does not use this node's data, which a move or a version has left.
 		found.Findings = slices.DeleteFunc(found.Findings, func(f survey.Finding) bool { return f.Place == survey.InData })
 	}
-	refusals = found.Lines(c, survey.Refuse)
+	refusals = found.Explain(c, survey.Refuse)
 	for _, m := range found.Explain(c, survey.Warn) {
-		if m.Place == survey.InVersion && dir.App != nil && len(refusals) == 0 && !found.GuardsAllFiles {
+		if m.Place == survey.InVersion && dir.App != nil && len(refusals) == 0 && !found.GuardsDeploys {
 			m.Remedy += ". Once another version is in use, you must also copy these files to " +
 				filepath.Join(dir.Path, config.AppSharedFolder)
 		}
-		warnings = append(warnings, m.Problem+": "+m.Remedy)
+		warnings = append(warnings, m.String())
 	}
 	if err != nil && c == survey.Rollback {
 		return nil, append(warnings, err.Error()), nil
@@ -84,13 +85,35 @@ func (a *apps) planWritten(ctx context.Context, dir appdir.Dir, q preflightReque
 		command = survey.Rollback
 	}
 	refusals, warnings, err := a.guardSwitch(ctx, dir, q.Version.Number, command)
-	if q.ReusesVersion && a.scheduler.View().DataPlacement(dir.Name).IsSticky() {
-		used, _ := a.local.Supervisor.Loaded().App(dir.Name)
-		warnings = append(warnings, describeEndedProtection(used, *dir.App)...)
+	for _, m := range refusals {
+		found.Errors = append(found.Errors, m.String())
+		if m.Place == survey.InVersion {
+			found.Written.Errors = append(found.Written.Errors, m.String())
+		}
 	}
-	found.Errors = append(found.Errors, refusals...)
+	if len(found.Written.Errors) > 0 {
+		found.Written.Files = a.newSwitch(dir, q.Version.Number).SumWritten(ctx)
+	}
 	found.Warnings = append(found.Warnings, warnings...)
 	return err
+}
+
+// writtenPreflight describes the written files in the running versions that refuse a deploy. A node has no archive yet
+// during its check, so the node that has received the upload compares them.
+type writtenPreflight struct {
+	// Errors repeats the entries of preflightResult.Errors that are about these files.
+	Errors []string `json:"errors,omitempty"`
+	// Files is empty if the files cannot be compared.
+	Files []appdir.FileSum `json:"files,omitempty"`
+}
+
+// excuseUploaded removes the errors about written files if an upload has all these files with the same content. uploaded
+// may be nil.
+func (r *preflightResult) excuseUploaded(uploaded func() archive.Index) {
+	isMissing := func(f appdir.FileSum) bool { return !uploaded().HasContent(f.Name, f.Sum) }
+	if uploaded != nil && len(r.Written.Files) > 0 && !slices.ContainsFunc(r.Written.Files, isMissing) {
+		r.Errors = slices.DeleteFunc(r.Errors, func(text string) bool { return slices.Contains(r.Written.Errors, text) })
+	}
 }
 
 // planDeparture warns about the written files of an app that leaves this node.
@@ -120,31 +143,9 @@ func (a *apps) checkWritten(dir appdir.Dir, t rollout.Task) error {
 	}
 	refusals, _, err := a.guardSwitch(a.local.ctx, dir, t.Version.Number, survey.Deploy)
 	if len(refusals) > 0 {
-		return errors.New(refusals[0])
+		return errors.New(refusals[0].String())
 	}
 	return err
-}
-
-// watchLateWrites covers the time in which the old version serves beside the spare, when it is too late for a refusal. The
-// caller must call warn after it has updated the programs.
-func (a *apps) watchLateWrites(t rollout.Task, trial *supervisor.Trial) (warn func()) {
-	name := t.Rollout.Subject.Name()
-	used, isHere := a.local.Supervisor.Loaded().App(name)
-	return func() {
-		next, stays := a.local.Supervisor.Loaded().App(name)
-		if !isHere || !stays || t.Action != rollout.Try || t.Rollout.ReusesVersion || trial.Err() != nil {
-			return
-		}
-		_ = a.inPathOf(&next, func(dir appdir.Dir) error { // doctor reports a folder that cannot be read.
-			s := a.newSwitch(dir, next.Version)
-			s.From = appdir.Usage{Folder: appdir.FolderOf(used.Version), Shared: used.Shared}
-			found, err := s.Survey(a.local.ctx, survey.Deploy)
-			for _, m := range found.Explain(survey.Deploy, survey.Refuse) {
-				a.reportTo(trial, name)("warning: during the deploy, " + m.Problem + ": copy what you need, and " + m.Remedy)
-			}
-			return err
-		})
-	}
 }
 
 // writtenProblems searches the folders of all apps for data that is at risk, or was set aside.
@@ -157,7 +158,7 @@ func (a *apps) writtenProblems(ctx context.Context) (found []doctor.Problem) {
 		name := subject.Name()
 		search := func(dir appdir.Dir) error {
 			dir.TemplateTargets = a.targets(name)
-			for _, p := range slices.Concat(a.findFilesAtRisk(ctx, dir), findLeftDatabases(ctx, dir, inventories[subject]),
+			for _, p := range slices.Concat(a.findFilesAtRisk(ctx, dir), findLeftFiles(ctx, dir, inventories[subject]),
 				a.findSupersededData(ctx, dir), findUnsharedData(ctx, dir)) {
 				p.Severity, p.Check, p.Name, p.App = doctor.Warning, doctor.Data, name, name
 				p.Instance += " of " + name
@@ -175,23 +176,27 @@ func (a *apps) writtenProblems(ctx context.Context) (found []doctor.Problem) {
 	return found
 }
 
-// findLeftDatabases names the written databases in the versions that the node keeps, but no longer uses.
-func findLeftDatabases(ctx context.Context, dir appdir.Dir, h rollout.Inventory) (found []doctor.Problem) {
+// findLeftFiles names the written files in the versions that the node keeps, but does not use, if the version in use
+// lacks them. Other files than databases count only if a deploy that guards them has left them behind, as when a job
+// of the replaced version goes on writing.
+func findLeftFiles(ctx context.Context, dir appdir.Dir, h rollout.Inventory) (found []doctor.Problem) {
+	used := cmp.Or(dir.App, &config.App{})
 	for _, v := range h.Retained {
-		if dir.App != nil && v.Number == dir.App.Version || !dir.IsComplete(v.Number) {
+		if v.Number == used.Version || !dir.IsComplete(v.Number) {
 			continue
 		}
 		// The version may be removed meanwhile. The files that were found before an error still count.
-		folder := appdir.FolderOf(v.Number)
-		usage := appdir.Usage{Folder: folder, Shared: dir.Shared}
-		written, _ := appdir.Switch{Dir: dir, From: usage}.Survey(ctx, survey.Rollback)
-		if paths := survey.Paths(written.Findings, survey.WrittenSQLite); len(paths) > 0 {
+		written, _ := switchFromReplaced(dir, v.Number, used.Version).Survey(ctx, survey.Replaced)
+		if !used.FollowsDataRules || v.Number > used.Version {
+			written.GuardsDeploys, written.GuardsAllFiles = false, false
+		}
+		if left := written.Select(survey.Replaced, survey.Refuse); len(left) > 0 {
 			found = append(found, doctor.Problem{
 				Problem: fmt.Sprintf("the node has %s, which the app %s has written but no longer uses",
-					survey.DescribeDatabases(paths), dir.Name),
+					survey.Describe(left), dir.Name),
 				Impact:   "the version in use does not see that data",
 				Hint:     leftDataHint,
-				Instance: "database in " + folder,
+				Instance: "database in " + appdir.FolderOf(v.Number),
 			})
 		}
 	}
@@ -274,6 +279,23 @@ func (a *apps) runsOnlyElsewhere(app string) bool {
 func (a *apps) isKeptHereByFiles(app string) bool {
 	v := a.scheduler.View()
 	return v.DataPlacement(app).Node == a.local.NodeName && v.DataCause(app).IsKnown()
+}
+
+// unsharedProblems names the written files that the removed versions of releases have left.
+func (r *releases) unsharedProblems(ctx context.Context) (found []doctor.Problem) {
+	for _, section := range r.local.Supervisor.Loaded().Releases {
+		dir, err := r.openDir(section)
+		if err != nil { // The configuration's own warning names a missing folder.
+			continue
+		}
+		for _, p := range findUnsharedData(ctx, dir) {
+			p.Severity, p.Check = doctor.Warning, doctor.Data
+			p.Instance += " of " + section.Name
+			found = append(found, p)
+		}
+		dir.Close()
+	}
+	return found
 }
 
 func findUnsharedData(ctx context.Context, dir appdir.Dir) []doctor.Problem {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/apps/methods"
+	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
@@ -55,12 +56,20 @@ func (t *draftOrder) checkAwaitedExits(v *cluster.View, o methods.RolloutOptions
 			for _, c := range t.Replicas {
 				if c.Before == nil && willStartService(v, c) && exit.refersTo(c) {
 					messages.add(node, fmt.Sprintf("%s waits for the exit of %s, but a replica that exits fails the roll-out; "+
-						"in an app, run the command as prepare_once; in a set, make %[2]s a step (wait_exit) without replicas",
-						exit.Waiter.Process, c.Program.Process))
+						"remove %[2]s, and write its command as prepare_once in %s",
+						exit.Waiter.Process, c.Program.Process, t.findMigrationSection(exit.Waiter)))
 				}
 			}
 		}
 	}
+}
+
+// findMigrationSection returns the header of the section that holds the prepare_once for a program.
+func (t *draftOrder) findMigrationSection(program process.Namespec) string {
+	if t.Subject.Kind() == rollout.Set {
+		return "[program:" + program.Process + "]"
+	}
+	return "[" + t.Subject.Kind() + ":" + t.Subject.Name() + "]"
 }
 
 // willStartService reports whether a roll-out starts or restarts the replicas of a service.

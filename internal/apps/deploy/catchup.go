@@ -144,12 +144,17 @@ func (p *Part) problems() (found []doctor.Problem) {
 		hint := "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
 		if r.Subject.Kind() != rollout.Set {
 			hint += ". If no node has the code any more, as after a restore, deploy it again"
+		} else {
+			hint += ". If no node has an intact copy of the set, apply it again. " +
+				"You can apply a folder that was set aside, if its content is right"
 		}
 		h := now.Inventories[r.Subject]
 		f := findings[r.Subject]
 		title := r.Subject.Title(r.Complete())
 		first := len(found)
 		switch {
+		case h.Behind != "" && f.missing != "" && r.Subject.Kind() == rollout.Set:
+			add(doctor.Error, p.deps.NodeName+" cannot take "+title+": "+h.Behind+"; "+f.missing, hint)
 		case h.Behind != "":
 			add(doctor.Error, p.deps.NodeName+" cannot take "+title+": "+h.Behind, hint)
 		case slices.Contains(late, r.Subject):
@@ -160,6 +165,8 @@ func (p *Part) problems() (found []doctor.Problem) {
 			add(doctor.Error, "this node lacks "+title+": "+f.missing, "wait until the node has repaired it")
 		case f.changed != "":
 			add(doctor.Error, "this node does not use "+title+": "+f.changed, f.hint)
+		case f.undone != "":
+			add(doctor.Warning, title+": "+f.undone, f.hint)
 		case p.apps.hasLostArchive(r, h), p.releases.hasLostArchive(r, h):
 			add(doctor.Warning, "the archive of "+title+" is missing or damaged, and this node cannot fetch it",
 				"deploy it again; new nodes and repairs need the archive")

@@ -68,6 +68,7 @@ func (r *commandRunner) awaitSettings(ctx context.Context) settings.Set {
 	defer cancel()
 	if !r.peers.isStandalone() {
 		r.peers.waitWhile(ctx, func(v *cluster.View) bool { return v.CheckFromDistribution() != nil })
+		_ = r.scheduler.AwaitSecrets(ctx, nil) // After the timeout, the stored settings apply.
 	}
 	return r.scheduler.View().Settings
 }
@@ -94,7 +95,7 @@ func (r *commandRunner) describeCommand(ctx context.Context, c versionCommand, n
 		stored := r.awaitSettings(ctx)
 		o.Env = stored.SecretEnvironment(app.Name)
 		o.Secrets = stored.SecretValues(app.Name)
-		owner := process.App{Name: app.Name, Version: number, Folder: o.Dir, UID: app.UID}
+		owner := process.App{Name: app.Name, Version: number, Folder: o.Dir, UID: app.UID, Withheld: app.Withheld}
 		o, err = o.InApp(ctx, owner, app.Environment, app.EnvFiles)
 	}
 	env := []string{process.ReleaseVariable + "=" + strconv.Itoa(number)}
@@ -116,11 +117,7 @@ func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v roll
 	if err != nil {
 		return fmt.Errorf("%s: %w", option, err)
 	}
-	log := &outputLog{path: filepath.Join(c.logsPath, fmt.Sprintf("%d.%s.log", v.Number, option))}
-	output := &lineSplitter{emit: func(lines []string) {
-		r.output.add(c.subject, v, lines)
-		log.add(lines)
-	}}
+	output := r.openOutput(c.subject, v, c.logsPath, option)
 	once.Output = output.write
 	dir, err := appdir.Open(c.section, c.records)
 	if err != nil {
@@ -144,21 +141,45 @@ func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v roll
 	if err == nil || option == afterOption { // The version stays in use after a failure of that command.
 		err = errors.Join(err, links.Restore(ctx, option == prepareOption))
 	}
-	if failure, ok := errors.AsType[*child.OutputError](err); ok {
-		err = progress.WithAdvice(err, describeMissingTool(r.local.NodeName, failure.Output))
-	}
 	if errors.Is(err, child.ErrOutOfMemory) {
 		err = progress.WithAdvice(err, "give "+r.local.NodeName+" more memory, or build in CI and upload the result")
 	}
-	logErr := log.close()
+	if err != nil {
+		err = fmt.Errorf("%s: %w", option, err)
+	}
+	return output.close(err)
+}
+
+// commandOutput passes the output of a version's command to a log file, and to the clients that follow the roll-out.
+type commandOutput struct {
+	lineSplitter
+	log    outputLog
+	local  *localNode
+	option string
+}
+
+// openOutput returns the output for the command of an option. Its log file is in the folder logsPath.
+func (r *commandRunner) openOutput(subject rollout.Subject, v rollout.Version, logsPath, option string) *commandOutput {
+	o := &commandOutput{local: r.local, option: option}
+	o.log.path = filepath.Join(logsPath, fmt.Sprintf("%d.%s.log", v.Number, option))
+	o.emit = func(lines []string) {
+		r.output.add(subject, v, lines)
+		o.log.add(lines)
+	}
+	return o
+}
+
+// close ends the log file. It returns err, which is the result of the command, with advice from the output.
+func (o *commandOutput) close(err error) error {
+	if failure, ok := errors.AsType[*child.OutputError](err); ok {
+		err = progress.WithAdvice(err, describeMissingTool(o.local.NodeName, failure.Output))
+	}
+	logErr := o.log.close()
 	if logErr != nil {
-		r.local.Log.Warn("the output of "+option+" cannot be kept", "error", logErr)
+		o.local.Log.Warn("the output of "+o.option+" cannot be kept", "error", logErr)
 	}
-	switch {
-	case err == nil:
-		return nil
-	case logErr != nil || log.written == 0:
-		return fmt.Errorf("%s: %w", option, err)
+	if err == nil || logErr != nil || o.log.written == 0 {
+		return err
 	}
-	return progress.WithAdvice(fmt.Errorf("%s: %w", option, err), "that node has the output in "+log.path)
+	return progress.WithAdvice(err, "that node has the output in "+o.log.path)
 }

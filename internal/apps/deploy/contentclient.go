@@ -38,7 +38,7 @@ func (c contentClient) getDelta(
 	return c.stream(ctx, http.MethodPost, node, fmt.Sprintf("%s&offset=%d", id.url(deltaPath), offset), signature, read)
 }
 
-// getPresence asks whether a node has some content. A node that knows no deltas causes peercall.ErrTooOld.
+// getPresence asks whether a node has some content.
 func (c contentClient) getPresence(ctx context.Context, node string, id contentID) (answer presence, err error) {
 	err = c.stream(ctx, http.MethodGet, node, id.url(presencePath), nil, func(from io.Reader) error {
 		text, err := io.ReadAll(io.LimitReader(from, maxShortAnswer))

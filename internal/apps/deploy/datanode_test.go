@@ -3,24 +3,9 @@ package deploy
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/apps/rollout"
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 )
-
-func TestMigrationOnOlderDataNodeGetsWarning(t *testing.T) {
-	request := rollout.Request{Subject: rollout.NewSubject(rollout.App, "shop"), DataNode: "n1", Migrator: "n1"}
-	for protocol, want := range map[int]int{0: 1, cluster.CurrentProtocol: 0} {
-		got := (&draftOrder{Request: request}).describeDataNode(clusterStatus{
-			nodes:    map[string]nodeStatus{"n1": {Features: ownFeatures, Protocol: protocol}},
-			rollouts: []rollout.Rollout{{Request: request, From: rollout.Version{Number: 1}}},
-		})
-		if len(got) != want {
-			t.Errorf("with the protocol %d, got the warnings %q", protocol, got)
-		}
-	}
-}
 
 func TestDeclaresStateless(t *testing.T) {
 	causeOf := func(hasData bool, names ...string) sticky.Cause {
@@ -33,6 +18,8 @@ func TestDeclaresStateless(t *testing.T) {
 	}
 	var sharing config.App
 	sharing.Shared = []string{"pages/"}
+	declaring := sharing
+	declaring.Sticky, declaring.FollowsDataRules = config.StickyAuto, true
 	never, settings := config.App{Sticky: config.StickyNever}, causeOf(false, "~/.pm2/conf.json")
 	for name, tt := range map[string]struct {
 		used, next config.App
@@ -52,6 +39,8 @@ func TestDeclaresStateless(t *testing.T) {
 		"an exception in many":  {next: disposing("~/.pm2/", "!key"), cause: causeOf(false, "~/.pm2/*")},
 		"HOME, but not data":    {next: disposing("~/"), cause: causeOf(true, "/pages/a")},
 		"a dropped shared path": {used: sharing, next: never, cause: settings},
+		"declared data":         {used: declaring, next: never},
+		"all declared data":     {used: declaring, next: disposing("pages/"), want: true},
 		"a disposable one":      {used: sharing, next: disposing("pages/"), cause: causeOf(true, "/pages/a"), want: true},
 	} {
 		if got := declaresStateless(tt.used, tt.next, tt.cause); got != tt.want {

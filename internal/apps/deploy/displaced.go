@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -115,26 +114,15 @@ func (s displacedStore) prune(kept []rollout.Displaced) (err error) {
 	return err
 }
 
-// withDisplaced returns the state of a subject that lists its displaced versions. An older Master has no such list.
-func (c clusterStatus) withDisplaced(subject rollout.Subject) *rollout.Rollout {
-	r := rolloutFor(c.rollouts, subject)
-	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
-		if other := rolloutFor(c.nodes[node].Rollouts, subject); other.ID == r.ID && len(other.Displaced) > len(r.Displaced) {
-			r = other
-		}
-	}
-	return &r
-}
-
 // keptVersions returns the versions that a node retains, followed by the displaced ones under their new numbers. Those
 // count as successors of the version in use, so that a second rollback returns to it.
 func (c clusterStatus) keptVersions(node string, subject rollout.Subject) []rollout.Version {
-	r := c.withDisplaced(subject)
+	r := rolloutFor(c.rollouts, subject)
 	kept := slices.DeleteFunc(slices.Clone(c.nodes[node].Inventories[subject].Retained), r.HasDisplaced)
 	for _, d := range r.Displaced {
 		v := d.Version()
 		v.Replaces = r.Complete().Number
-		if rollout.IsOfApp(*r) {
+		if rollout.IsOfApp(r) {
 			v.App.FirstNumber = cmp.Or(r.Complete().App.FirstNumber, v.Number)
 		}
 		kept = append(kept, v)

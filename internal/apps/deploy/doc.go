@@ -16,10 +16,13 @@
 // other app*.go) implement. versionstore.go keeps their code, and package appdir has all access to their paths.
 //
 // Requests. apply.go, deploy.go and upload*.go receive a version, and plan*.go say what it would change. preflight.go
-// refuses a version before anything changes, with the help of authorize.go and, for older nodes, features.go.
+// refuses a version before anything changes, with the help of authorize.go.
 //
 // Tasks. A node fetches a version (content*.go), runs its commands (command.go and migration.go), and switches to it
 // (trials.go and replica*.go). rollback.go undoes the switch, and catchup.go serves a node that was away.
+//
+// Exclusive programs. exclusiveorder.go and handover*.go keep such a program from overlapping its successor, and
+// leasedelay.go does the same for a node that has dropped out of the roll-out. successors.go judges the successor.
 //
 // Verdicts. judges.go decides whether a new version works. Package pages compares its front page with the old
 // one, and package requests weighs the visitors' failed requests, which requestsource.go counts. restart*.go apply both

@@ -10,7 +10,6 @@ import (
 	"os"
 
 	"github.com/supvisors/supvisors/internal/apps/archive/delta"
-	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -52,11 +51,11 @@ func (d *download) repeatWhileGrowing(tryNodes func() error) error {
 	}
 }
 
-// fetchFrom gets the missing parts from a node. It gets the whole archive if the node knows no deltas, or if the parts
-// do not give the right checksum.
+// fetchFrom gets the missing parts from a node. It gets the whole archive if the parts do not give the right
+// checksum.
 func (d *download) fetchFrom(ctx context.Context, node string) error {
 	if d.size >= minDeltaBytes && (d.baseFile != nil || d.received > 0) {
-		if err := d.fetchDelta(ctx, node); !errors.Is(err, peercall.ErrTooOld) && !errors.Is(err, errWrongSum) {
+		if err := d.fetchDelta(ctx, node); !errors.Is(err, errWrongSum) {
 			return err
 		}
 	}

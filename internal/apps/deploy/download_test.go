@@ -18,7 +18,6 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -26,7 +25,6 @@ import (
 type testLink struct {
 	content  []byte // content is nil if the node has none.
 	arrivals arrivals
-	isOld    bool
 	// cutAfter limits the bytes of each response, and maxRequest those of each request, unless they are 0.
 	cutAfter, maxRequest int
 	// beforeDelta runs when the signature has been made.
@@ -49,8 +47,6 @@ func (l *testLink) request(ctx context.Context, method, _, path string, body []b
 		return nil, os.ErrDeadlineExceeded
 	case r.URL.Path == contentPath:
 		server.sendWhole(w, r)
-	case l.isOld:
-		return nil, peercall.ErrTooOld
 	case r.URL.Path == presencePath:
 		server.sendPresence(w, r)
 	default:
@@ -90,16 +86,12 @@ func TestDownload(t *testing.T) {
 		"truncated base":     {base: want[:size/2], maxPercent: 60},
 		"base of zeros":      {base: make([]byte, size), maxPercent: 100},
 		"base that changes":  {base: changing, link: &testLink{content: want, beforeDelta: func() { clear(changing) }}, maxPercent: 110},
-		"old node":           {base: similar, link: &testLink{content: want, isOld: true}, maxPercent: 100},
 		"signature too slow": {base: similar, link: &testLink{content: want, maxRequest: 50}, maxPercent: 100},
 		"interrupted whole":  {link: &testLink{content: want, cutAfter: size / 10}, maxPercent: 100},
 		"interrupted delta":  {base: want[size/2:], link: &testLink{content: want, cutAfter: size / 10}, maxPercent: 60},
-		"old and interrupted": {
-			link: &testLink{content: want, isOld: true, cutAfter: size / 10}, maxPercent: 20, wantErr: rollout.ErrNoSource,
-		},
-		"node without it": {base: similar, link: &testLink{}, wantErr: errNotOnNode},
-		"damaged sender":  {base: similar, link: &testLink{content: similar}, maxPercent: 100, wantErr: errWrongSum},
-		"bad disk":        {base: similar, isDiskBad: true, maxPercent: 10, wantErr: fs.ErrClosed},
+		"node without it":    {base: similar, link: &testLink{}, wantErr: errNotOnNode},
+		"damaged sender":     {base: similar, link: &testLink{content: similar}, maxPercent: 100, wantErr: errWrongSum},
+		"bad disk":           {base: similar, isDiskBad: true, maxPercent: 10, wantErr: fs.ErrClosed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file, err := os.Create(filepath.Join(t.TempDir(), "archive"))

@@ -138,7 +138,7 @@ func (e *brokenDraftError) explain(manifest files, disclosures *ops.Disclosures)
 	if err != nil {
 		return e
 	}
-	return problemsOfApp(app, machineForApps(e.cfg), disclosures).describeErrors(problems)
+	return problemsOfApp(app, machineForApp(e.cfg, e.name), disclosures).describeErrors(problems)
 }
 
 // uploadFault is a fault about an uploaded app, together with the texts that only the uploader may see.
@@ -182,3 +182,5 @@ func (t *draftOrder) collectDisclosures() (all ops.Disclosures) {
 	}
 	return all
 }
+
+func isUndefinedDependency(p config.Problem) bool { return p.Kind == ini.KindUndefinedDependency }

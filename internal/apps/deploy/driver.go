@@ -46,6 +46,8 @@ type driver struct {
 	fetcher    fetcher
 	commands   commandRunner
 	pages      *pages.Judge
+	// failedStarts maps a subject to the rollout.ID of a trial that has failed before any process served.
+	failedStarts sync.Map
 
 	mu      sync.Mutex
 	core    *rollout.Core
@@ -252,17 +254,18 @@ func (d *driver) reportMembers(seen members, v *cluster.View) members {
 func (d *driver) servePeers() {
 	deps := d.deps
 	deps.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
-	deps.Handle(partialPath, base.Peer, http.HandlerFunc(d.handleUpdate))
 	deps.Handle(statusPath, base.Peer, peercall.Handler(d.localStatus))
 	deps.Handle(preflightPath, base.Peer, peercall.Handler(d.localPreflight))
 	deps.Handle(beginPath, base.Peer, peercall.Handler(d.handleBegin))
 	deps.Handle(startPath, base.Peer, peercall.Handler(d.handleStart))
 	deps.Handle(countsPath, base.Peer, peercall.Handler(d.localCounts))
 	deps.Handle(processesPath, base.Peer, peercall.Handler(d.localProcesses))
+	deps.Handle(stepsPath, base.Peer, peercall.Handler(d.awaitLocalReplacement))
 	d.pages.ServePeers(func(path string, h http.Handler) { deps.Handle(path, base.Peer, h) })
 	content := d.contentServer()
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
 	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))
 	deps.Handle(presencePath, base.Peer, http.HandlerFunc(content.sendPresence))
 	deps.Handle(packedPath, base.Peer, http.HandlerFunc(content.sendIsPacked))
+	d.servePeers07()
 }

@@ -63,7 +63,7 @@ func mergeFailed(known []failedVersion, r *rollout.Rollout) []failedVersion {
 	compare := func(a, b failedVersion) int {
 		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(a.Sum, b.Sum), cmp.Compare(a.ManifestSum, b.ManifestSum))
 	}
-	// An older daemon's copy lacks the commit, so it comes last.
+	// A copy that was stored without its commit comes last.
 	slices.SortStableFunc(all, func(a, b failedVersion) int {
 		return cmp.Or(compare(a, b), cmp.Compare(b.Commit.Hash, a.Commit.Hash))
 	})
@@ -106,7 +106,7 @@ func (a *apps) recordFailed(r *rollout.Rollout) []failedVersion {
 	return all
 }
 
-// collectFailed merges the lists of the nodes. Older daemons have none.
+// collectFailed merges the lists of the nodes.
 func (a *apps) collectFailed(ctx context.Context, name string) []failedVersion {
 	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/api/why"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history/crash"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -36,7 +37,7 @@ func (d *driver) explainFailure(err error) error {
 			summary.Headline = strings.TrimSpace(strings.TrimSuffix(bad.Error()+": "+exit, ": ") + "\n" + summary.Headline)
 		}
 	}
-	f.Cause = summary.Headline
+	f.Cause, f.HasUnknownDependency = summary.Headline, bad.HasUnknownDependency
 	var spec *process.Spec
 	if p, err := d.deps.Supervisor.Process(bad.Info.Namespec()); err == nil {
 		spec = p.Spec
@@ -109,9 +110,9 @@ func (d *driver) quoteFailure(failure *supervisor.UnhealthyError) (text string, 
 		// The rollback may remove the replica, after which only a crash report can show its output.
 		d.deps.Crashes.Add(crash.NewRolloutReport(info, failure.Error(), output))
 	}
-	command += name.String()
+	command += shellword.Quote(name.String())
 	if !d.isStandalone() {
-		command += " --nodes " + d.deps.NodeName
+		command += " --nodes " + shellword.Quote(d.deps.NodeName)
 	}
 	f.Advice = append(f.Advice, "to see more, run: supervisorctl "+command)
 	return text + "\n" + strings.Join(f.Advice, "\n"), f

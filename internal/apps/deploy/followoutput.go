@@ -3,7 +3,6 @@ package deploy
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -37,13 +36,15 @@ type outputCursor struct {
 
 // FollowOutput implements methods.Rollouts.
 func (p *Part) FollowOutput(
-	ctx context.Context, name string, serial, seen int, cursorText string,
+	ctx context.Context, subject rollout.Subject, serial, seen int, cursorText string,
 ) (ops.RolloutOutput, error) {
 	var cursor outputCursor
 	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
 		return ops.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor must come from an earlier response")
 	}
-	subject := p.snapshot().subjectToFollow(name)
+	if subject.Kind() != rollout.Set {
+		subject = p.snapshot().subjectToFollow(subject.Name())
+	}
 	if serial == 0 {
 		serial = rolloutFor(p.snapshot().Rollouts, subject).ID.Serial
 		seen = 0
@@ -153,7 +154,7 @@ func (p *Part) collectOutput(
 		switch {
 		case errs[i] == nil:
 			next.Nodes[node] = responses[i].Next
-		case next.Ended && !errors.Is(errs[i], peercall.ErrTooOld): // Nodes with an older daemon store no output.
+		case next.Ended:
 			reason := base.OneLine(peerconn.Cause(errs[i]).Error())
 			lines = []string{"[its output cannot be fetched: " + reason + "]"}
 		default:

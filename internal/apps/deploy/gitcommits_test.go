@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/git"
 )
 
-func TestOlderNodeDoesNotHideCommit(t *testing.T) {
+func TestCopyWithoutCommitDoesNotHideIt(t *testing.T) {
 	const subject = "app shop"
 	want := git.Commit{Hash: "a"}
 	c := clusterStatus{nodes: map[string]nodeStatus{}}

@@ -18,6 +18,7 @@ func (d *driver) removeEarly(ctx context.Context, r *rollout.Rollout, trial *ope
 	if !r.Prelude.HasHandover() {
 		return nil
 	}
+	trial.StopWith(findRemovedRuns(d.view(), r.Prelude.Removals))
 	trial.RemoveAhead(func(spec *process.Spec) bool { return d.isRemovedEarly(r, spec) })
 	if trial.Err() != nil {
 		return trial.Err()
@@ -85,6 +86,7 @@ func findRunningNodes(v *cluster.View, name process.Namespec, isReplicated bool)
 func (d *driver) undoHandover(ctx context.Context, k subjectKind, r *rollout.Rollout, trial *openTrial) {
 	restored, affects := d.deps.Supervisor.Loaded(), k.affects(r.Subject.Name())
 	successors := listSuccessors(r)
+	trial.StopWith(findRemovedRuns(d.view(), successors))
 	trial.RemoveAhead(func(spec *process.Spec) bool {
 		isListed := slices.ContainsFunc(successors, func(s rollout.EarlyRemoval) bool { return s.Covers(spec) })
 		isAffectedJob := spec.Schedule != "" && affects(spec)

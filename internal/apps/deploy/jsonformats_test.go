@@ -3,6 +3,7 @@ package deploy
 import (
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/testutil/formattest"
 )
 
@@ -12,6 +13,7 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[handover](t, "handover")
 	formattest.Check[keptOffer](t, "kept-offer")
 	formattest.Check[keptReceipt](t, "kept-receipt")
+	formattest.Check[config.Inheritance](t, "inheritance")
 	formattest.Check[files](t, "set")
 	formattest.Check[nodeStatus](t, "status")
 	formattest.Check[statusRequest](t, "status-request")
@@ -22,6 +24,8 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[beginRequest](t, "request")
 	formattest.Check[beginResponse](t, "verdict")
 	formattest.Check[startRequest](t, "start-request")
+	formattest.Check[repeatRequest](t, "repeat-request")
+	formattest.Check[replacedSteps](t, "replaced-steps")
 	formattest.Check[startResponse](t, "start-response")
 	formattest.Check[countsQuery](t, "counts-query")
 	formattest.Check[countsResponse](t, "counts-response")

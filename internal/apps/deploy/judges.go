@@ -36,6 +36,7 @@ func (d *driver) newPageJudge() *pages.Judge {
 			return rolloutFor(d.snapshot().Rollouts, rollout.NewSubject(rollout.App, app))
 		},
 		FindLinkCheck: func(s rollout.Subject) func(context.Context) error { return d.findLinkTrial(s).inspect },
+		HasShownPages: d.hasShownPages,
 	})
 }
 

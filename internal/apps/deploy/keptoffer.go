@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -94,9 +93,7 @@ func (k *keptCopier) sendOffer(ctx context.Context, offer keptOffer) error {
 	})
 	receipts, failures := peercall.CallAll(ctx, d.peerClient, peers, keptPath, k.receiveOffer, offer)
 	for node, err := range failures {
-		if !errors.Is(err, peercall.ErrTooOld) { // An older daemon copies nothing, so a wait would be in vain.
-			receipts[node] = keptReceipt{Pending: versionNumbers(offer.Versions), Reason: peerconn.WithoutNode(err).Error()}
-		}
+		receipts[node] = keptReceipt{Pending: versionNumbers(offer.Versions), Reason: peerconn.WithoutNode(err).Error()}
 	}
 	for _, v := range offer.Versions {
 		isStored, obstacle := false, ""

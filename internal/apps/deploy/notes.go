@@ -143,7 +143,7 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 	// The trial's result omits processes that failed while the daemon was restarting, so look for them here.
 	affects := k.affects(subject.Name())
 	for _, p := range d.deps.Supervisor.Processes() {
-		shouldRun := p.Spec.Autostart && p.Spec.Schedule == "" && !p.Info.Disabled
+		shouldRun := d.deps.Supervisor.Autostarts(p.Spec) && p.Spec.Schedule == "" && !p.Info.Disabled
 		if p.Info.State == process.Fatal && shouldRun && affects(p.Spec) && !d.isManaged(p.Info.Namespec()) {
 			add(&supervisor.UnhealthyError{Info: p.Info})
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 )
 
@@ -30,7 +29,7 @@ func (c clusterStatus) openMigrations(subject rollout.Subject) map[string]rollou
 // unreachedMajority returns the sorted names of the members that do not respond, if they are more than half of all.
 func (c clusterStatus) unreachedMajority() (silent []string) {
 	for _, node := range slices.Sorted(maps.Keys(c.unreachable)) {
-		if err := c.unreachable[node]; !errors.Is(err, peercall.ErrTooOld) && !errors.Is(err, errForeignCluster) {
+		if !errors.Is(c.unreachable[node], errForeignCluster) {
 			silent = append(silent, node)
 		}
 	}
@@ -40,19 +39,26 @@ func (c clusterStatus) unreachedMajority() (silent []string) {
 	return silent
 }
 
-// admitMigration returns a fault if the request would run prepare_once while another one may be running: an earlier
-// one, or one on the larger side of a partition. If isForced is true, it only adds warnings. The Migrator must have been
-// chosen.
+// admitMigration returns a fault if checkOpenMigrations refuses the prepare_once of an app or a release. The Migrator
+// must have been chosen.
 func (t *draftOrder) admitMigration(c clusterStatus, isForced bool) error {
 	s := t.preflights[t.Nodes[0]]
 	if t.Migrator != "" {
 		s = t.preflights[t.Migrator]
 	}
-	if t.ReusesVersion || s.Migrates == nil || !*s.Migrates {
+	if t.ReusesVersion || !s.Migrates {
 		return nil
 	}
 	t.MigrationTimeout = time.Duration(s.PrepareTimeout) * time.Second
-	var refusals []string
+	if refusals := t.checkOpenMigrations(c, isForced); len(refusals) > 0 {
+		return failedFault("%s", strings.Join(refusals, "\n"))
+	}
+	return nil
+}
+
+// checkOpenMigrations returns the reasons against running prepare_once while another one may be running: an earlier
+// one, or one on the larger side of a partition. If isForced is true, it only adds warnings.
+func (t *draftOrder) checkOpenMigrations(c clusterStatus, isForced bool) (refusals []string) {
 	open := c.openMigrations(t.Subject)
 	for _, node := range slices.Sorted(maps.Keys(open)) {
 		title := t.Subject.Title(rollout.Version{Number: open[node].Number})
@@ -73,16 +79,16 @@ func (t *draftOrder) admitMigration(c clusterStatus, isForced bool) error {
 	if silent := c.unreachedMajority(); len(silent) > 0 {
 		risk := fmt.Sprintf("this node reaches fewer than half of the members, and %s may run a prepare_once of their "+
 			"own at the same time", strings.Join(silent, ", "))
-		if isForced {
+		refusal := risk + ": wait until they return, run remove-node for each that is gone for good, " +
+			"or add --force. That flag also skips the wait for an earlier prepare_once"
+		switch {
+		case isForced:
 			t.Warnings = append(t.Warnings, risk)
-		} else {
-			refusals = append(refusals, risk+": wait until they return, run remove-node for each that is gone for good, "+
-				"or add --force. That flag also skips the wait for an earlier prepare_once, and continues if the spare "+
-				"replica fails")
+		case t.Subject.Kind() == rollout.Set:
+			refusals = append(refusals, refusal)
+		default:
+			refusals = append(refusals, refusal+", and continues if the spare replica fails")
 		}
 	}
-	if len(refusals) > 0 {
-		return failedFault("%s", strings.Join(refusals, "\n"))
-	}
-	return nil
+	return refusals
 }

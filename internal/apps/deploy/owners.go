@@ -17,10 +17,16 @@ func (d *driver) HoldVersions() (release func()) {
 }
 
 // OwnedByRollouts implements supervisor.Rollouts. A roll-out owns the groups of its app, set or release until it has
-// finished on this node. An app's groups also stay owned while their version differs from the app's version in cfg.
+// finished on this node. An app's groups also stay owned while their version differs from the app's version in cfg,
+// and those of a set while cfg leaves it out.
 func (d *driver) OwnedByRollouts(cfg *config.Config) func(config.Group) bool {
 	saved := d.snapshot().Saved
 	unfinished := findUnfinished(saved)
+	for _, set := range cfg.Sets {
+		if set.IsLeftOut {
+			unfinished = append(unfinished, rollout.NewSubject(rollout.Set, set.Name))
+		}
+	}
 	return func(g config.Group) bool {
 		isOwner := func(s rollout.Subject) bool {
 			k, isKnown := d.kinds[s.Kind()]

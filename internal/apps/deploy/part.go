@@ -42,6 +42,7 @@ func (p *Part) Open() error {
 	}
 	p.open(saved)
 	deps.Supervisor.SetRollouts(&p.driver)
+	deps.Handle(soleAccessPath, base.Peer, peercall.Handler(p.publishSoleAccess))
 	p.signatureReaders = make(chan struct{}, maxSignatureReaders)
 	p.copier = newKeptCopier(&p.driver)
 	p.sets.withdrawLeftoverRules(saved)
@@ -52,6 +53,7 @@ func (p *Part) Open() error {
 		}
 	}
 	p.openDisk(saved)
+	deps.Loader.BeforeRead(p.sets.restoreAll)
 	if cfg := deps.Config; len(cfg.Apps) > 0 && len(cfg.Credentials) > 0 {
 		deps.Log.Info("apps do not inherit the variables that hold the node's credentials: " + listNames(cfg.Credentials))
 	}
@@ -74,6 +76,7 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.apps.loadProblems)
 	deps.AddProblems(p.apps.clashProblems)
 	deps.AddDiskSearch(p.apps.writtenProblems)
+	deps.AddDiskSearch(p.releases.unsharedProblems)
 	deps.AddProblems(p.displacedProblems)
 	deps.AddProblems(p.clockProblems)
 	deps.AddProblems(p.unusedVersions)
@@ -130,6 +133,9 @@ func (p *Part) connectKinds() map[string]subjectKind {
 		scheduler:      p.deps.Scheduler,
 		rollouts:       &p.driver,
 		fetcher:        &p.fetcher,
+		commands:       &p.commands,
+		remembered:     map[string]map[string]files{},
+		undone:         map[string]string{},
 	}
 	p.releases = releases{
 		versionStore:           newStore(rollout.Release, releasesFolder, &p.releases),
@@ -158,6 +164,7 @@ func (p *Part) Run(ctx context.Context) {
 	p.announceResults()
 	p.spawn(p.followCluster)
 	p.spawn(p.followSoaks)
+	p.spawn(p.followSoleAccess)
 	p.spawn(func() { p.pages.SiteCheck().FollowBadPages(p.ctx) })
 	p.spawn(p.runRetries)
 	select {

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
@@ -23,19 +22,20 @@ import (
 // These are the HTTP endpoints that nodes call on each other. Only requests are signed in full, so a node
 // learns of roll-outs only from requests, and verifies downloaded content by its SHA-256.
 const (
-	updatePath    = "/cluster/rollout/news"
-	partialPath   = "/cluster/rollout/changes"
-	statusPath    = "/cluster/rollout/status"
-	preflightPath = "/cluster/rollout/survey"
-	beginPath     = "/cluster/rollout/begin"
-	contentPath   = "/cluster/rollout/content"
-	deltaPath     = "/cluster/rollout/delta"
-	presencePath  = "/cluster/rollout/presence"
-	countsPath    = "/cluster/rollout/counts"
-	packedPath    = "/cluster/rollout/packed"
-	keptPath      = "/cluster/rollout/kept"
-	startPath     = "/cluster/rollout/start"
-	processesPath = "/cluster/rollout/processes"
+	updatePath     = "/cluster/rollout/news"
+	statusPath     = "/cluster/rollout/status"
+	preflightPath  = "/cluster/rollout/survey"
+	beginPath      = "/cluster/rollout/begin"
+	contentPath    = "/cluster/rollout/content"
+	deltaPath      = "/cluster/rollout/delta"
+	presencePath   = "/cluster/rollout/presence"
+	countsPath     = "/cluster/rollout/counts"
+	soleAccessPath = "/cluster/rollout/sole-access"
+	packedPath     = "/cluster/rollout/packed"
+	keptPath       = "/cluster/rollout/kept"
+	startPath      = "/cluster/rollout/start"
+	processesPath  = "/cluster/rollout/processes"
+	stepsPath      = "/cluster/rollout/steps"
 )
 
 const (
@@ -135,8 +135,6 @@ func (c peerClient) RequestPeer(ctx context.Context, method, nick, path string, 
 		return nil, err
 	case resp.StatusCode == http.StatusOK:
 		return resp.Body, nil
-	case resp.StatusCode == http.StatusNotFound:
-		err = peercall.ErrTooOld
 	case resp.StatusCode == http.StatusForbidden:
 		err = node.Forbidden(resp)
 	default:

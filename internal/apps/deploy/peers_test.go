@@ -6,7 +6,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/apps/deploy/peercall"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
 )
@@ -39,7 +38,7 @@ func TestAbsenceIsDescribedWithoutURL(t *testing.T) {
 	for want, err := range map[string]error{
 		"it does not respond: the request has timed out": post(context.DeadlineExceeded),
 		"it does not respond: connection refused":        post(syscall.ECONNREFUSED),
-		peercall.ErrTooOld.Error():                       peercall.ErrTooOld,
+		errForeignCluster.Error():                        errForeignCluster,
 	} {
 		if got := describeAbsence(err); got != want {
 			t.Errorf("got %q, want %q", got, want)

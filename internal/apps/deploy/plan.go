@@ -28,7 +28,7 @@ import (
 // preflight validates a set like the "supvisors check" command, and plans the update. It writes the set's files
 // to a temporary folder.
 func (s *sets) preflight(ctx context.Context, q preflightRequest) (found preflightResult) {
-	set := config.Set{Name: q.Subject.Name()}
+	set := config.Set{Name: q.Subject.Name(), IsNew: q.Version.Restores == 0}
 	f, err := s.fetchFiles(ctx, q.Subject, q.Version.Sum, q.Source)
 	if err == nil {
 		err = statedir.Claim(s.local.Config, s.local.State)
@@ -42,6 +42,9 @@ func (s *sets) preflight(ctx context.Context, q preflightRequest) (found preflig
 		if err == nil {
 			err = os.WriteFile(filepath.Join(set.Dir, name), data, 0o600)
 		}
+	}
+	if err == nil {
+		err = s.refuseMigrationsFrom07(ctx, q, f)
 	}
 	if err == nil {
 		err = s.plan(ctx, set, &found)
@@ -84,10 +87,15 @@ func (d draftSite) Sets(head *config.Config) []config.Set {
 	return configfiles.WithSet(d.Site.Sets(head), d.set)
 }
 
+// readWithSet returns the configuration that the node would have with a set. It does not put the set in use.
+func (s *sets) readWithSet(set config.Set) (*config.Config, error) {
+	return s.local.Loader.ReadAt(draftSite{Site: s.local.Loader.Flags().Site, set: set}, s.local.Path, config.Load)
+}
+
 func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult) error {
 	node, machine := s.local, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
-	cfg, err := node.Loader.ReadAt(draftSite{Site: node.Loader.Flags().Site, set: set}, node.Path, config.Load)
+	cfg, err := s.readWithSet(set)
 	problems := draftProblems{here: node.Config.Here, machine: machine, format: config.Problem.String}
 	if faults.MaySeeSecrets(ctx) { // Only the caller gets the plan of a set, so its lines can be whole.
 		problems.format = func(p config.Problem) string { return p.Reveal().String() }
@@ -117,8 +125,13 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		others = cfg.UnmatchedInNotify(doc, "", doctor.KnownNames(cfg, s.scheduler.View()))
 	}
 	others = append(others, lint.Passwords(doc, set)...)
-	found.Warnings = slices.Concat(found.Warnings, problems.describeWarnings(onlyInSet(cfg.Warnings)),
+	found.Typos = findTypos(set, node.Supervisor.Loaded(), cfg)
+	warnings := slices.DeleteFunc(onlyInSet(cfg.Warnings), func(p config.Problem) bool {
+		return slices.ContainsFunc(found.Typos, func(t typo) bool { return t.describes(p) })
+	})
+	found.Warnings = slices.Concat(found.Warnings, problems.describeWarnings(warnings),
 		problems.formatAll(onlyInSet(others)))
+	found.HasUndefinedDependency = slices.ContainsFunc(onlyInSet(cfg.Warnings), isUndefinedDependency)
 	for _, f := range lint.Check(ctx, doc, cfg.Here, machine) {
 		if inSet(f.Problem) && f.Level >= slog.LevelError {
 			found.Errors = append(found.Errors, f.String())
@@ -138,11 +151,16 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		return isAffected(spec.Group)
 	})
 	found.Replicas.Limits = limitsOfReplicas(set, found.Limits)
+	found.Migrations = s.listMigrations(set, cfg)
 	planned, err := node.Supervisor.PlanGroups(cfg, isAffected)
 	found.Steps = stepsWithValues(node.NodeName, planned)
-	found.WillSoak = slices.ContainsFunc(planned, func(step supervisor.Planned) bool { return step.Starts })
 	isOwn := func(t *render.Template) bool { return filepath.Dir(t.Pos.File) == set.Dir }
 	err = errors.Join(err, s.peers.planRules(s, set, cfg, found), s.planSections(ctx, before, cfg, isOwn, found))
+	managed := newNameSet(found.Scope.Managed)
+	found.WillSoak = slices.ContainsFunc(planned, func(step supervisor.Planned) bool {
+		// The Master starts a managed process that is down, and does so after the turns.
+		return step.Starts && (step.Running || !managed.has(step.Namespec))
+	})
 	s.markStopped(planned, found)
 	return err
 }
@@ -170,7 +188,7 @@ func limitsOfReplicas(set config.Set, limits []config.NodeSelector) []config.Nod
 		return variants[section] == 1
 	}
 	// A node that has a faulty section reports the error.
-	doc, _ := ini.Loader{Admits: isFirstVariant}.LoadFiles(slices.Compact(paths))
+	doc, _ := ini.Loader{Admits: isFirstVariant, IsStored: true}.LoadFiles(slices.Compact(paths))
 	return slices.DeleteFunc(slices.Clone(limits), func(limit config.NodeSelector) bool {
 		replicas, _ := doc.Lookup(limit.Section, "replicas")
 		return replicas.Text == "" || replicas.Text == "0"
@@ -184,7 +202,9 @@ func (standalone) planRules(s *sets, set config.Set, cfg *config.Config, found *
 		found.Warnings = append(found.Warnings,
 			path+": rules have no effect on a node without [rpcinterface:supvisors]")
 	}
-	found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), nil)
+	found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), cfg, nil)
+	found.KindChanges = s.listKindChanges(set.Name, cfg, nil)
+	found.Stops = s.listStops(set.Name, cfg, nil)
 	return err
 }
 
@@ -193,7 +213,7 @@ func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found 
 	deps := s.local
 	paths := configfiles.RulesPaths(deps.Config.FindRulesFiles(),
 		configfiles.WithSet(configfiles.InstalledSets(deps.Config, configfiles.SettledFile), set))
-	next, problems := configfiles.LoadRules(deps.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
+	next, problems := configfiles.LoadRules(deps.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler))
 	for _, p := range problems {
 		if !p.Warning {
 			found.Errors = append(found.Errors, p.String())
@@ -211,7 +231,10 @@ func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found 
 		found.Predecessors = deps.listPredecessors(found.Steps)
 		found.Replicas.Quorum = c.listQuorumChanges(s, next, cfg, found.Steps)
 		found.Autostarted = findAutostarted(set, cfg, next)
-		found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), next)
+		found.UnplacedJobs = findUnplacedJobs(set, cfg, next)
+		found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), cfg, next)
+		found.KindChanges = s.listKindChanges(set.Name, cfg, next)
+		found.Stops = s.listStops(set.Name, cfg, next)
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func (s *sets) markStopped(planned []supervisor.Planned, found *preflightResult)
 		if !exists || step.Action != supervisor.ChangeAction || p.Info.State != process.Stopped || p.Spec.Schedule != "" {
 			continue
 		}
-		gainsAutostart := step.Starts && !p.Spec.Autostart
+		gainsAutostart := step.Starts && !s.local.Supervisor.Autostarts(p.Spec)
 		found.Steps[i].StaysStopped = !gainsAutostart && !s.clusterMayStart(step.Namespec, found.Rules)
 	}
 }

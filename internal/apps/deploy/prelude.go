@@ -47,7 +47,7 @@ func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *open
 			trial.UpdateAhead(newNameSet(scope).has)
 			d.awaitDependents(ctx, r, newNameSet(scope))
 		}
-		if err := d.startEarly(ctx, trial, startRequest{Scope: scope, Also: scope, Changed: r.Nodes}); err != nil {
+		if err := d.startEarly(ctx, r, trial, startRequest{Scope: scope, Also: scope, Changed: r.Nodes}); err != nil {
 			return err
 		}
 	}
@@ -57,7 +57,7 @@ func (d *driver) runPrelude(ctx context.Context, r *rollout.Rollout, trial *open
 			continue
 		}
 		step := []string{name}
-		if err := d.startEarly(ctx, trial, startRequest{Scope: step, Also: step, Node: d.deps.NodeName}); err != nil {
+		if err := d.startEarly(ctx, r, trial, startRequest{Scope: step, Also: step, Node: d.deps.NodeName}); err != nil {
 			return err
 		}
 	}
@@ -96,7 +96,8 @@ func (d *driver) awaitDependents(ctx context.Context, r *rollout.Rollout, names 
 }
 
 // startEarly asks the Master to start processes of a prelude. It returns an error if one of them is missing afterwards.
-func (d *driver) startEarly(ctx context.Context, trial *openTrial, q startRequest) error {
+func (d *driver) startEarly(ctx context.Context, r *rollout.Rollout, trial *openTrial, q startRequest) error {
+	q.Repeat = newEarlyRepeatRequest(r, q.Scope)
 	response, err := d.requestStarts(ctx, q)
 	if err != nil {
 		return fmt.Errorf("the Master cannot start %s: %w", listNames(q.Scope), err)

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rules"
@@ -65,11 +66,10 @@ func listPlannedProcesses(
 				continue
 			}
 			p := plannedProcess{Process: spec.Namespec(), Program: spec.Program, Kind: plainProcess,
-				Needs: spec.Dependencies, IsNew: isNew, Starts: restarts || spec.Autostart}
-			if app := next.Application(g.Name, rules.Config); app.Managed {
+				Needs: spec.Dependencies, IsNew: isNew}
+			p.Starts = restarts || configfiles.Autostarts(cfg, next, spec) || configfiles.IsStartedByRules(next, spec)
+			if next.Application(g.Name, rules.Config).Managed {
 				p.Kind = managedProcess
-				isInStartSequence := app.StartSequence > 0 && next.Program(g.Name, spec.Name).StartSequence > 0
-				p.Starts = p.Starts || isInStartSequence
 			}
 			planned = append(planned, p)
 		}

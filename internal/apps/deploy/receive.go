@@ -76,7 +76,7 @@ func (s *versionStore) receiveFile(
 }
 
 // makeArchive returns sent if that is a valid archive, and wraps a single file in a new tar archive. The nodes
-// thus receive only archives, and an older daemon, which would unzip a jar file, ends up with the same files.
+// thus receive only archives.
 func (s *versionStore) makeArchive(ctx context.Context, sent *upload, name string, limit int64) (*upload, error) {
 	isSingle, err := archive.IsSingleFile(ctx, sent.file, name)
 	switch {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,22 +31,24 @@ func TestChooseRelay(t *testing.T) {
 func TestAwaitRelay(t *testing.T) {
 	const eventTime = 10 * time.Second
 	for event, wantWait := range map[string]time.Duration{
-		"finishes":     eventTime,
-		"fails":        eventTime,
-		"freezes":      eventTime + peerTimeout,
-		"never ends":   maxRelayWait,
-		"never begins": relayStartWait,
-		"is old":       0,
+		"finishes":       eventTime,
+		"fails":          eventTime,
+		"freezes":        eventTime + peerTimeout,
+		"never ends":     maxRelayWait,
+		"never begins":   relayStartWait,
+		"is unreachable": 0,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			id, begin := contentID{subject: rollout.NewSubject(rollout.App, "shop"), sum: "new"}, time.Now()
-			link := &testLink{isOld: event == "is old"}
+			link := &testLink{}
 			end := link.arrivals.begin(id.subject, rollout.Version{Sum: "earlier"})
 			if event != "never begins" {
 				end = link.arrivals.begin(id.subject, rollout.Version{Sum: id.sum})
 			}
 			request := func(ctx context.Context, method, node, path string, body []byte) (io.ReadCloser, error) {
 				switch {
+				case event == "is unreachable":
+					return nil, syscall.ECONNREFUSED
 				case time.Since(begin) < eventTime:
 				case event == "finishes":
 					link.content = []byte("archive")

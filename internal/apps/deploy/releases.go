@@ -71,7 +71,7 @@ func (r *releases) preflight(_ context.Context, q preflightRequest) (found prefl
 	found.AbsentShared = r.findAbsentShared(dir.Release)
 	found.HasAfter = dir.After != ""
 	found.PrepareTimeout = dir.PrepareTimeout
-	found.Migrates = new(dir.PrepareOnce != "")
+	found.Migrates = dir.PrepareOnce != ""
 	switch {
 	case err != nil:
 		found.Errors = []string{err.Error()}

@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/archive"
 )
 
-// An archive from curl or an older client has no chunks in common with one that package archive has packed, even if the
+// An archive from curl or another tool has no chunks in common with one that package archive has packed, even if the
 // files are the same. The base of such a delta is therefore a temporary, repacked copy of the kept archive. If two
 // builds compress a file differently, the delta includes that file.
 

@@ -346,6 +346,7 @@ func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, t rol
 	if t.Version.Number == 0 {
 		trial.EndRuns()
 	}
+	trial.StopWith(findRemovedRuns(d.deps.Scheduler.View(), listRetiredPrograms(&t.Rollout)))
 	// Skip the other services: their outdated replicas may be the only ones that serve, and no budget limits how many
 	// surplus replicas stop at once.
 	trial.SkipSurplus(func(spec *process.Spec) bool {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/apps/deploy/pages"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -13,7 +14,7 @@ import (
 func (p *Part) BeginSiteCheck(ctx context.Context, programs []process.Namespec) api.SiteCheck {
 	before := p.pages.SiteCheck().AskBefore(ctx, programs)
 	return func(ctx context.Context, program process.Namespec) (api.SiteResult, error) {
-		result, err := p.pages.SiteCheck().Conclude(ctx, []process.Namespec{program}, before, nil)
+		result, err := p.pages.SiteCheck().Conclude(ctx, []process.Namespec{program}, pages.SiteTerms{Before: before})
 		return api.SiteResult{Failure: strings.Join(result.Failures, "; "), Warning: strings.Join(result.Warnings, "; ")}, err
 	}
 }

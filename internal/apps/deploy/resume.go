@@ -43,7 +43,7 @@ func (p *Part) Freeze(context.Context) (json.RawMessage, error) {
 	return json.Marshal(handover{Trials: trials, OldPages: p.pages.Save()})
 }
 
-// Thaw implements base.Freezer. An older daemon hands over no state, so its interrupted tasks count as failed.
+// Thaw implements base.Freezer.
 func (p *Part) Thaw(data json.RawMessage) error {
 	p.handedOver = &handover{}
 	return json.Unmarshal(data, p.handedOver)
@@ -82,7 +82,7 @@ func (d *driver) recordOrigin(t rollout.Task) {
 		hasFailed := state == process.Fatal || state == process.Backoff || state == process.Exited && !p.Info.Expected
 		if state == process.Running && p.Spec.Schedule == "" {
 			origin.Ran = append(origin.Ran, p.Info.Namespec())
-		} else if hasFailed && !(isFirstRelease && p.Spec.Autostart) {
+		} else if hasFailed && !(isFirstRelease && d.deps.Supervisor.Autostarts(p.Spec)) {
 			origin.Failed = append(origin.Failed, p.Info.Namespec())
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -41,9 +42,9 @@ type processScope struct {
 	HasFailed bool `json:"has_failed,omitempty"`
 }
 
-// scopeOf classifies the processes that a version affects on this node. next holds the rules that apply with
-// that version, and is nil without a cluster.
-func (l *localNode) scopeOf(peers topology, specs []*process.Spec, next *rules.Set) processScope {
+// scopeOf classifies the processes that a version affects on this node. cfg and next are the configuration and the
+// rules that apply with that version. next is nil without a cluster.
+func (l *localNode) scopeOf(peers topology, specs []*process.Spec, cfg *config.Config, next *rules.Set) processScope {
 	states := map[process.Namespec]process.State{}
 	isUnhealthy := map[process.Namespec]bool{}
 	for _, p := range l.Supervisor.Processes() {
@@ -57,13 +58,14 @@ func (l *localNode) scopeOf(peers topology, specs []*process.Spec, next *rules.S
 			isManaged[spec.Group] = peers.isManagedBy(next, spec.Group)
 		}
 		state, exists := states[spec.Namespec()]
+		autostarts := configfiles.Autostarts(cfg, next, spec)
 		scope.HasFailed = scope.HasFailed || isUnhealthy[spec.Namespec()]
 		if !isManaged[spec.Group] || spec.Replica != nil {
-			scope.HasFailed = scope.HasFailed || spec.Autostart && state == process.Fatal
+			scope.HasFailed = scope.HasFailed || autostarts && state == process.Fatal
 			continue
 		}
 		scope.Managed = append(scope.Managed, fullName(spec.Namespec()))
-		if spec.Autostart && (!exists || state == process.Fatal) {
+		if autostarts && (!exists || state == process.Fatal) {
 			scope.Autostart = append(scope.Autostart, fullName(spec.Namespec()))
 		}
 	}
@@ -99,7 +101,7 @@ func setScope(o *rollout.Request, preflights map[string]preflightResult, v *clus
 		}
 	}
 	o.Scope, o.Tolerated, o.Autostart = scope.sorted(), tolerated.sorted(), autostart.sorted()
-	o.HasScope = true
+	o.MarkScopeFor07()
 }
 
 // listNewSteps returns the required steps that a set adds to applications that already exist and have a start_sequence.

@@ -37,12 +37,22 @@ type sets struct {
 	rollouts  rolloutState
 	scheduler clusternode.Scheduler
 	fetcher   *fetcher
+	commands  *commandRunner
 	// changing serializes activate, because a node that catches up may install several sets at once.
 	changing sync.Mutex
 	// offered holds the clients' sets, as *files keys with their checksums, until all nodes have fetched them.
 	offered sync.Map
 	// switched holds the result of switchedGroups for the name of each set.
 	switched sync.Map
+	// loaded holds, for the name of each set, the rollout.Version that switchTo has made the daemon read last.
+	loaded sync.Map
+
+	// writing is held while the folder of a version is replaced. It guards remembered and undone.
+	writing sync.Mutex
+	// remembered holds, for the name of each set, the files of its committed version and its trial by their checksums.
+	remembered map[string]map[string]files
+	// undone has, for the folder of a version, the place of the last edit that this daemon has set aside.
+	undone map[string]string
 
 	// folders keeps removeEmptyFolders from deleting a set's folder just before a file is created in it.
 	// Writers of files hold the read lock.
@@ -60,7 +70,7 @@ func (s *sets) skipReason(name string) string { return fleetSkipReason(s.local.C
 func fleetSkipReason(cfg *config.Config, pluralKind, name string) string {
 	switch {
 	case !cfg.Supervisord.Fleet:
-		return "it takes no " + pluralKind + ": " + ops.NoFleetPhrase + ", and restart the daemon"
+		return "it takes no " + pluralKind + ": " + string(ops.NoFleet) + ", and restart the daemon"
 	case cfg.RequiresSignedConfig() || cfg.RequiresSignedRules():
 		return "it takes no " + pluralKind + ", because it reads signed files only"
 	case config.CheckName(name) != nil:
@@ -74,15 +84,11 @@ func (s *sets) path(name string, more ...string) string {
 	return s.local.State.Path(filepath.Join(append([]string{configfiles.SetsFolder, name}, more...)...))
 }
 
-// replacedSuffix marks the folder of a set version whose number was reused for other files. That can happen
-// after a network partition, or when a node has state from an earlier cluster.
-const replacedSuffix = ".replaced"
-
 // dir returns the folder of a version.
 func (s *sets) dir(name string, v rollout.Version) string {
 	dir := s.path(name, strconv.Itoa(v.Number))
-	if retained, err := readFiles(dir + replacedSuffix); err == nil && retained.sum() == v.Sum {
-		return dir + replacedSuffix
+	if retained, err := readFiles(dir + configfiles.ReplacedSuffix); err == nil && retained.sum() == v.Sum {
+		return dir + configfiles.ReplacedSuffix
 	}
 	return dir
 }
@@ -94,11 +100,6 @@ func (s *sets) isIntact(name string, v rollout.Version) bool {
 
 func (s *sets) addStatus(_ caller.Caller, of *nodeStatus) {
 	of.NoSets = s.rollouts.subjectSkipReason(rollout.NewSubject(rollout.Set, rollout.MainSet))
-	for subject, h := range of.Inventories {
-		if v := h.InUse(); subject.Kind() == rollout.Set && v.Number > 0 && !s.isIntact(subject.Name(), v) {
-			of.Differs[subject] = "its kept files were changed by hand"
-		}
-	}
 }
 
 // offer lets other nodes fetch a set until endOffer is called.
@@ -161,15 +162,22 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 	if err == nil {
 		err = statedir.Claim(s.local.Config, s.local.State)
 	}
-	if err == nil {
-		err = s.vacateFolder(subject.Name(), strconv.Itoa(t.Version.Number))
-	}
 	if err != nil {
 		return err
 	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if err := s.vacateFolder(subject.Name(), strconv.Itoa(t.Version.Number)); err != nil {
+		return err
+	}
+	return s.writeVersion(subject.Name(), t.Version, f)
+}
+
+// writeVersion replaces the folder of a version. The caller must hold s.writing.
+func (s *sets) writeVersion(name string, v rollout.Version, f files) error {
 	s.folders.RLock()
 	defer s.folders.RUnlock()
-	return f.write(s.dir(subject.Name(), t.Version))
+	return f.withSeal(configfiles.Seal(f, v.Sum)).write(s.dir(name, v))
 }
 
 // vacateFolder copies a set's folder that is about to be overwritten, and redirects the pointer files to the
@@ -185,24 +193,23 @@ func (s *sets) vacateFolder(name, folder string) error {
 	if err != nil {
 		return nil // A folder that cannot be read has nothing to lose.
 	}
-	if err := content.write(s.path(name, folder+replacedSuffix)); err != nil {
+	if seal, err := os.ReadFile(s.path(name, folder, configfiles.SealFile)); err == nil {
+		content = content.withSeal(seal)
+	}
+	if err := content.write(s.path(name, folder+configfiles.ReplacedSuffix)); err != nil {
 		return err
 	}
 	for _, file := range pointers {
-		if err := s.writePointer(name, file, folder+replacedSuffix); err != nil {
+		if err := s.writePointer(name, file, folder+configfiles.ReplacedSuffix); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *sets) recoverDisk(string) {}
-
 func (s *sets) codePath(string) string { return "" }
 
 func (s *sets) guardLinks(rollout.Task) appdir.LinkGuard { return appdir.LinkGuard{} }
-
-func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
 
 func (s *sets) runAfter(context.Context, rollout.Task) error { return nil }
 
@@ -248,9 +255,17 @@ func (s *sets) restorePointer(t rollout.Task, former string) error {
 
 // switchTo makes the daemon read the set of a task.
 func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
+	name := t.Rollout.Subject.Name()
+	// The daemon would read a missing or damaged version as an empty one, and remove its programs.
+	returnsToOwnCopy := t.Version.Is(t.Inventory.Committed) && s.isUsable(name, t.Version)
+	if t.Version.Number > 0 && !returnsToOwnCopy {
+		if err := s.download(s.local.ctx, t); err != nil {
+			return err
+		}
+	}
 	s.local.switching.Lock()
 	defer s.local.switching.Unlock()
-	name := t.Rollout.Subject.Name()
+	s.remember(name, t.Version, t.Inventory.Committed)
 	if err := s.pointToVersion(name, configfiles.InUseFile, t.Version); err != nil {
 		return err
 	}
@@ -262,6 +277,7 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 	if err := s.local.Supervisor.Stage(); err != nil {
 		return err
 	}
+	s.loaded.Store(name, t.Version)
 	s.switched.Store(name, s.groupsOf(name, before, s.local.Supervisor.Loaded()))
 	return nil
 }
@@ -328,7 +344,7 @@ func (s *sets) prune(t rollout.Task) ([]rollout.Version, error) {
 		number, err := strconv.Atoi(e.Name())
 		isOld := err == nil && !slices.ContainsFunc(retained,
 			func(v rollout.Version) bool { return v.Number == number })
-		if (isOld || strings.HasSuffix(e.Name(), replacedSuffix)) && !s.isPointedAt(name, e.Name()) {
+		if (isOld || strings.HasSuffix(e.Name(), configfiles.ReplacedSuffix)) && !s.isPointedAt(name, e.Name()) {
 			errs = append(errs, os.RemoveAll(s.path(name, e.Name())))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
+	"github.com/supvisors/supvisors/internal/apps/deploy/pages"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -18,13 +19,16 @@ func (d *driver) listProgramsOf(app rollout.Subject) (programs []process.Namespe
 // checkSite carries out the CheckSite task.
 func (d *driver) checkSite(ctx context.Context, r *rollout.Rollout) rollout.Outcome {
 	programs := d.listProgramsOf(r.Subject)
-	var before rollout.PagesBefore
+	terms := pages.SiteTerms{NewPages: r.ListNewPages()}
+	if r.RequiresOldPages() {
+		terms.Required = r.PagesBefore
+	}
 	for _, program := range programs {
 		if response := r.FindPageBefore(program); response != nil {
-			before = append(before, rollout.PageBefore{Program: program, Response: *response})
+			terms.Before = append(terms.Before, rollout.PageBefore{Program: program, Response: *response})
 		}
 	}
-	result, err := d.pages.SiteCheck().Conclude(ctx, programs, before, r.ListNewPages())
+	result, err := d.pages.SiteCheck().Conclude(ctx, programs, terms)
 	o := rollout.Outcome{Err: err, Failing: limitLines(result.Failures)}
 	for _, text := range limitLines(result.Warnings) {
 		o.Notes = append(o.Notes, progress.Message("warning: "+text))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
@@ -26,6 +27,8 @@ type spareTrial struct {
 	trial *openTrial
 	// isProving is true from the start of the step until the spares have passed.
 	isProving bool
+	// hasOptionalServed is true once a spare has served under a trial of its own.
+	hasOptionalServed atomic.Bool
 }
 
 // register makes the update of the task's trial carry out the step, if this node has spares.
@@ -90,6 +93,9 @@ func (s *spareTrial) proveOptional(ctx context.Context, change cluster.ReplicaCh
 	trial.requests = s.trial.requests.ForProgram(change.Program)
 	err := s.prove(ctx, trial, change)
 	trial.close()
+	if trial.HasServed() {
+		s.hasOptionalServed.Store(true)
+	}
 	if err != nil && ctx.Err() == nil {
 		reason, _, _ := strings.Cut(err.Error(), "\n")
 		s.drop(ctx, change, reason)
@@ -120,7 +126,7 @@ func (s *spareTrial) advise(err error) error {
 		return err
 	}
 	switch output := progress.FailureOf(err).Output; {
-	case strings.Contains(bad.Info.SpawnErr, process.PortInUse): // The cause says how to free the replica's own port.
+	case bad.Info.SpawnErrKind == process.SpawnErrPortInUse: // The cause says how to free the replica's own port.
 	case crash.ShowsConflict(output), len(output) == 0 && s.isRefusedByFlock(&bad.Info):
 		err = progress.WithAdvice(err, crash.ConflictAdvice)
 	default:

@@ -19,7 +19,7 @@ const (
 	// stateFile is the checkpoint of the roll-outs that the node knows and the versions that it has installed.
 	stateFile = configfiles.RolloutsFile
 	// changesFile has the subjects that have changed since that checkpoint.
-	changesFile = "rollout-changes.json"
+	changesFile = configfiles.RolloutChangesFile
 )
 
 // storedCheckpoint is the content of stateFile.
@@ -33,7 +33,7 @@ type storedCheckpoint struct {
 type storedChanges struct {
 	rollout.Changes
 	// Base is the SHA-256 of the stateFile that the changes apply to. They are void once that file is replaced or
-	// removed, whether by this daemon, an older one or a user.
+	// removed, whether by a daemon or by a user.
 	Base string `json:"base"`
 }
 
@@ -85,7 +85,7 @@ func (s *stateStore) save(saved rollout.Saved) {
 	}
 }
 
-// flush completes the checkpoint before the daemon ends, because the next daemon may be an older one.
+// flush completes the checkpoint before the daemon ends, so that the checkpoint alone has the whole state.
 func (s *stateStore) flush(saved rollout.Saved) {
 	if s.hasChanges {
 		s.sum = ""

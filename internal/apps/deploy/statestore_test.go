@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/state"
 )
 
-// storeLab is a stateStore in a folder of its own. An older daemon has left version 1 of two apps there.
+// storeLab is a stateStore in a folder of its own. It has version 1 of two apps in a checkpoint without an ID.
 type storeLab struct {
 	stateStore
 	t *testing.T
@@ -64,8 +64,8 @@ func (l *storeLab) block(name string) (unblock func()) {
 	return func() { l.must(os.RemoveAll(temp)) }
 }
 
-// wantAfterCrash checks what this daemon and an older one would find on the disk.
-func (l *storeLab) wantAfterCrash(want, wantOlder rollout.Saved) {
+// wantAfterCrash checks the whole state on the disk, and the part of it that is in the checkpoint.
+func (l *storeLab) wantAfterCrash(want, wantCheckpoint rollout.Saved) {
 	l.t.Helper()
 	folder, err := state.OpenFolder(l.folder.Path(""))
 	l.must(err)
@@ -73,10 +73,10 @@ func (l *storeLab) wantAfterCrash(want, wantOlder rollout.Saved) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		l.t.Errorf("load() = %+v, %v, want %+v", got, err, want)
 	}
-	var older rollout.Saved
-	err = folder.Load(stateFile, &older)
-	if !reflect.DeepEqual(older, wantOlder) {
-		l.t.Errorf("an older daemon reads %+v, %v, want %+v", older, err, wantOlder)
+	var checkpoint rollout.Saved
+	err = folder.Load(stateFile, &checkpoint)
+	if !reflect.DeepEqual(checkpoint, wantCheckpoint) {
+		l.t.Errorf("the checkpoint has %+v, %v, want %+v", checkpoint, err, wantCheckpoint)
 	}
 }
 
@@ -106,11 +106,11 @@ func TestStoreWithChanges(t *testing.T) {
 			l.flush(trial)
 			l.wantAfterCrash(trial, trial)
 		},
-		"an older daemon deploys": func(l *storeLab) {
+		"a later checkpoint is copied in": func(l *storeLab) {
 			l.must(l.folder.Save(stateFile, third))
 			l.wantAfterCrash(third, third)
 		},
-		"an older daemon withdraws the trial": func(l *storeLab) {
+		"an earlier checkpoint is copied in": func(l *storeLab) {
 			l.must(l.folder.Save(stateFile, first))
 			l.wantAfterCrash(first, first)
 		},

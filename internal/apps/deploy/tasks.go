@@ -65,6 +65,7 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	}
 	stopReporting := d.reportWaits(ctx, t)
 	defer stopReporting()
+	defer d.beginCarrying(ctx, t)()
 	// A rollback to an earlier release has no Prepare phase, but a node that joined later must still fetch that
 	// release.
 	if t.Action == rollout.Try && r.ReusesVersion && t.Version.Number > 0 {
@@ -95,6 +96,9 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	case rollout.Commit:
 		d.recordFailure(ctx, "cannot remove the programs that are not in "+title,
 			d.removeRetiredPrograms(ctx, k, t))
+		if a, isApp := k.(*apps); isApp {
+			a.settleLateWrites(ctx, t, &o)
+		}
 		d.recordResult(ctx, title+" is in use", "the rules of "+title+" cannot be applied", k.commit(t))
 	case rollout.Adopt:
 		o.Err = d.adopt(ctx, k, t)

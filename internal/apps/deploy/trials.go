@@ -33,12 +33,14 @@ func (d *driver) newTrial(
 	ctx context.Context, subject rollout.Subject, lenient bool, ran map[process.Namespec]bool,
 ) *openTrial {
 	detached := caller.With(d.ctx, caller.From(ctx))
-	v := d.view()
 	locks := &lockWaiter{driver: d, subject: subject}
 	cfg := supervisor.TrialConfig{
 		Lenient: lenient, Ran: ran, DaemonCtx: detached, Managed: d.isManaged,
 		WaitUnlocked: locks.awaitUnlocked,
-		Drained:      v != nil && v.Self.AvailabilityFor(v.DataPlacement(subject.Name())) == cluster.Draining,
+		Drained: func() bool {
+			v := d.view()
+			return v != nil && v.Self.AvailabilityFor(v.DataPlacement(subject.Name())) == cluster.Draining
+		},
 		Sequenced: func(ns process.Namespec) bool {
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).StartSequence > 0
 		},
@@ -141,7 +143,11 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	trial := d.newTrial(ctx, t.Rollout.Subject, r.IsFinal, mustRun)
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
+	trial.CarryStops(d.findCarried(ctx, t))
 	d.keepServingUntilTurn(t, trial)
+	if r.To.Restores != 0 {
+		d.skipChangedSteps(ctx, r)
+	}
 	if !r.Prelude.IsZero() {
 		trial.BeforeUpdate(func() { trial.Reject(d.runPrelude(ctx, r, trial)) })
 	}
@@ -175,6 +181,10 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	if !stopCancelling() && err == nil {
 		err = ctx.Err()
+	}
+	// After an upgrade in place, the trial does not know what has run before.
+	if err != nil && t.Inventory.Trial == nil && !trial.HasServed() && !spares.hasOptionalServed.Load() {
+		d.failedStarts.Store(r.Subject, r.ID)
 	}
 	linkErr := trial.links.check(d.ctx)
 	if errors.Is(trial.Err(), appdir.ErrLostLink) {
@@ -230,9 +240,9 @@ func (d *driver) includeStarted(k subjectKind, r *rollout.Rollout, trial *openTr
 	wanted := func(spec *process.Spec) bool {
 		ns := spec.Namespec()
 		return isNew[ns] && spec.Schedule == "" && spec.Replica == nil &&
-			(scope.has(ns) || autostarted && spec.Autostart && affects(spec))
+			(scope.has(ns) || autostarted && d.deps.Supervisor.Autostarts(spec) && affects(spec))
 	}
-	trial.Include(wanted, newNameSet(r.Tolerated).has)
+	trial.Include(wanted, findTolerated(d.view(), r))
 }
 
 // confirm carries out the Confirm task. It checks the processes that have started here since this node's trial,
@@ -271,6 +281,9 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if err := trial.requests.Review(ctx); err != nil {
 		return rollout.Outcome{Err: err}
 	}
+	if err := d.checkSuccessors(ctx, r); err != nil {
+		return rollout.Outcome{Err: err}
+	}
 	result := trial.Result()
 	outcome := rollout.Outcome{Failing: d.describeFailing(k, r.Subject, result)}
 	checked := slices.DeleteFunc(slices.Clone(result.Checked), func(ns process.Namespec) bool {
@@ -305,6 +318,7 @@ func (d *driver) adopt(ctx context.Context, k subjectKind, t rollout.Task) error
 	before, ran := d.allProcesses(), d.runningProcesses()
 	trial := d.newTrial(ctx, t.Rollout.Subject, true, ran)
 	defer trial.close()
+	trial.CarryStops(d.findCarried(ctx, t))
 	if err := k.activate(t, trial.Trial); err != nil {
 		return err
 	}
@@ -354,7 +368,7 @@ func (d *driver) runningProcesses() map[process.Namespec]bool {
 func (d *driver) processesThatShouldRun() map[process.Namespec]bool {
 	set := d.runningProcesses()
 	for _, p := range d.deps.Supervisor.Processes() {
-		isService := p.Spec.Schedule == "" && (p.Spec.Autostart || p.Spec.Replica != nil)
+		isService := p.Spec.Schedule == "" && (d.deps.Supervisor.Autostarts(p.Spec) || p.Spec.Replica != nil)
 		if isService && (p.Info.State.IsRunning() || p.Info.State == process.Fatal) {
 			set[p.Info.Namespec()] = true
 		}

@@ -91,10 +91,10 @@ func (d *driver) sendUpdates(node string) {
 		isRetry = false
 		switch {
 		case err == nil:
-		case isRefused && m.Update.IsPartial(): // The node has restarted, perhaps with an older binary.
+		case isRefused && m.Update.IsPartial(): // The node lacks the base, perhaps because it has restarted.
 			isRetry = true
 		case isRefused && (status.Code == http.StatusNotFound || status.Code == http.StatusForbidden):
-			d.dispatch(func(c *rollout.Core) { c.MarkUnsupported(node) })
+			d.dispatch(func(c *rollout.Core) { c.MarkRefusing(node) })
 		case time.Since(begin) < peerStartupWait || slices.Contains(d.members(d.view()).up, node):
 			select {
 			case <-time.After(pause):
@@ -120,13 +120,9 @@ func (d *driver) nextMessage(node string, isRetry bool) (m rollout.Message, isDu
 
 // deliver makes one attempt to send a message.
 func (d *driver) deliver(m rollout.Message) error {
-	path := updatePath
-	if m.Update.IsPartial() {
-		path = partialPath
-	}
 	ctx, cancel := transit.WithTimeout(d.ctx, peerTimeout)
 	defer cancel()
-	if err := d.deps.Cluster.PostJSON(ctx, d.identifier(m.To), path, m.Update); err != nil {
+	if err := d.deps.Cluster.PostJSON(ctx, d.identifier(m.To), updatePath, m.Update); err != nil {
 		return err
 	}
 	d.mu.Lock()

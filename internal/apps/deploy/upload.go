@@ -171,8 +171,9 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started o
 		if r.State != rollout.Changing.State() {
 			return cmp.Or(r.Text, r.State)
 		}
+		subject := rollout.NewSubject(rollout.Release, started.Name) // The kind also stands for an app.
 		var err error
-		latest, err = p.FollowOutput(ctx, started.Name, started.Serial, len(r.Lines), latest.Cursor)
+		latest, err = p.FollowOutput(ctx, subject, started.Serial, len(r.Lines), latest.Cursor)
 		if err != nil {
 			return "this node is shutting down or being upgraded; supervisorctl deploy --follow shows the rest"
 		}

@@ -79,8 +79,7 @@ func (s *versionStore) listUploadBases(name string) []rollout.Version {
 	return slices.DeleteFunc(versions, func(v rollout.Version) bool { return v.Number == 0 })
 }
 
-// repackedBaseID names the repacked copy of a version's archive. The archive itself is named by its sum. An older node
-// takes the ID for an unknown sum, and asks for the whole upload.
+// repackedBaseID names the repacked copy of a version's archive. The archive itself is named by its sum.
 func repackedBaseID(v rollout.Version) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte("repacked "+v.Sum)))
 }

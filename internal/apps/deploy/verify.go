@@ -20,10 +20,12 @@ import (
 // A diskDifference describes how the files on disk differ from the version that the node has recorded. The zero
 // value means that they agree.
 type diskDifference struct {
-	// missing describes files that are missing. The node repairs them automatically.
+	// missing describes files that are missing or damaged. The node repairs them automatically.
 	missing string
 	// changed describes a manual change by a user. The node does not undo it.
 	changed string
+	// undone describes a manual change that the node has reverted.
+	undone string
 	// hint advises the operator how to resolve the manual change.
 	hint string
 	// link is the target of the "current" symlink, if a user has redirected it.
@@ -73,7 +75,10 @@ func (s *versionStore) inspectFolder(dir appdir.Dir, v rollout.Version) diskDiff
 
 // inspect compares the files and the pointer files of a set with its committed version.
 func (s *sets) inspect(name string, v rollout.Version) diskDifference {
-	const hint = "apply the set again"
+	inFiles := s.inspectFiles(name, v)
+	if inFiles.missing != "" {
+		return inFiles
+	}
 	for _, file := range []string{configfiles.InUseFile, configfiles.SettledFile} {
 		text, _ := os.ReadFile(s.path(name, file)) // An unreadable pointer names no set.
 		number, err := strconv.Atoi(strings.TrimSpace(string(text)))
@@ -87,17 +92,11 @@ func (s *sets) inspect(name string, v rollout.Version) diskDifference {
 		if file == configfiles.InUseFile {
 			return diskDifference{
 				changed: fmt.Sprintf("%s names set %d instead of %d", s.path(name, file), number, v.Number),
-				hint:    hint,
+				hint:    "apply the set again",
 			}
 		}
 	}
-	if s.isIntact(name, v) {
-		return diskDifference{}
-	}
-	if entries, _ := os.ReadDir(s.dir(name, v)); len(entries) == 0 {
-		return diskDifference{missing: s.dir(name, v) + " is missing"}
-	}
-	return diskDifference{changed: "its kept files were changed by hand", hint: hint}
+	return inFiles
 }
 
 // inspectDisk returns how the disk differs from the versions recorded in a state. It skips sets and releases

@@ -75,7 +75,8 @@ func (c clusterState) webOf(p *cluster.ProgramView, r cluster.ReplicaView) proce
 	return process.Web{}
 }
 
-// currentWeb returns the domains of the version in force. The definition lacks them if an older release has sent it.
+// currentWeb returns the domains of the version in force. The definition lacks them if its node expands the
+// option to nothing.
 func currentWeb(p *cluster.ProgramView) process.Web {
 	for _, offer := range p.Offers {
 		if !p.Definition.HasDomain && offer.HasDomain && offer.Version == p.Definition.Version {

@@ -22,7 +22,7 @@ func TestUndeployedAppIsSummarizedOnce(t *testing.T) {
 		t.Errorf("%d active roll-outs, claims %v, deploys %v", len(c.rollouts), c.describeClaims(), c.summary.deploys)
 	}
 	if want := sha256.Sum256([]byte("rollout gone 2 true\nrollout shop 1 true\n")); c.digest() != fmt.Sprintf("%x", want) {
-		t.Errorf("the digest of %q differs from that of earlier releases", c.summary.facts)
+		t.Errorf("the digest of %q differs from that of the previous release", c.summary.facts)
 	}
 	if again, _ := index.read(all); &again[0] != &c.rollouts[0] {
 		t.Error("unchanged roll-outs were indexed again")

@@ -100,7 +100,7 @@ func (a *failureAlarm) findConfirmed() map[process.Namespec]traffic.Failures {
 	return failing
 }
 
-// askFrontPage asks the replicas on all nodes. A node that is unreachable or too old cannot show that the page works.
+// askFrontPage asks the replicas on all nodes. A node that is unreachable cannot show that the page works.
 func (p *Part) askFrontPage(ctx context.Context, program process.Namespec) (path string, works bool) {
 	if view := p.deps.Scheduler.View().Program(program); view != nil {
 		page, hasPage := currentWeb(view).FrontPage()

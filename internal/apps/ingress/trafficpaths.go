@@ -46,9 +46,16 @@ func sumFailingPaths(nodes []*nodeTraffic, program process.Namespec, client call
 	return shown
 }
 
-// describePaths masks the secrets in paths, and returns a line for each of the most frequent failures.
+// describePaths returns a line for each of the most frequent failures, for alerts and the messages of roll-outs. These
+// reach chats and logs, so a line has only the first segment of a path: the rest may be the token of a password reset.
+// The function changes paths.
 func describePaths(paths []route.FailedPath, secrets []secret.String) (lines []string) {
 	maskSecrets(paths, secrets)
+	for i, p := range paths {
+		if _, rest, _ := strings.Cut(strings.TrimPrefix(p.Path, "/"), "/"); rest != "" {
+			paths[i].Path = strings.TrimSuffix(p.Path, rest) + route.Ellipsis
+		}
+	}
 	for _, path := range route.MostFrequent(paths, shownPaths) {
 		lines = append(lines, path.String())
 	}

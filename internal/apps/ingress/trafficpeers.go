@@ -27,7 +27,7 @@ const (
 // A trafficQuery asks for a baseline, for a test of a front page, or else for the summaries of all programs.
 type trafficQuery struct {
 	Baseline *baselineQuery `json:"baseline,omitempty"`
-	// FrontPage names the program whose local replicas the node asks. Releases up to 0.3 ignore this field.
+	// FrontPage names the program whose local replicas the node asks.
 	FrontPage *process.Namespec `json:"front_page,omitempty"`
 	// Charted lists the programs whose last hour is wanted too.
 	Charted []process.Namespec `json:"charted,omitempty"`
@@ -45,7 +45,7 @@ type trafficReport struct {
 	IsComplete bool              `json:"complete"`
 	Summaries  []traffic.Summary `json:"summaries,omitempty"`
 	Baseline   traffic.Baseline  `json:"baseline,omitzero"`
-	// Outcomes accompanies Baseline. Release 0.2 sends neither this field nor the following ones.
+	// Outcomes accompanies Baseline.
 	Outcomes *traffic.Outcomes `json:"outcomes,omitempty"`
 	// Minutes has the result of traffic.Recorder.Minutes for each entry of trafficQuery.Charted.
 	Minutes [][]route.ProgramCounts `json:"minutes,omitempty"`

@@ -30,9 +30,9 @@ type Rollouts interface {
 	// Follow waits until a roll-out has ended or has more than seen progress lines, or until a timeout of some
 	// seconds. If serial is 0, it returns the latest roll-out immediately.
 	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (ops.Rollout, error)
-	// FollowOutput is like Follow for a release, but it also returns when a command of the release has written
-	// output beyond the cursor.
-	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (ops.RolloutOutput, error)
+	// FollowOutput is like Follow, but it also returns when a command of the version has written output beyond the
+	// cursor.
+	FollowOutput(ctx context.Context, subject rollout.Subject, serial, seen int, cursor string) (ops.RolloutOutput, error)
 }
 
 // Certificates follows the orders of certificates.

@@ -3,10 +3,8 @@ package methods
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/api/faults"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/api/param"
-	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -18,6 +16,7 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 		Access: rpc.Read,
 		Params: param.Options(
 			rpc.Param{Name: "release", Kind: rpc.String, Doc: "the name of an app or of a [release:NAME] section"},
+			rpc.Param{Name: "set", Kind: rpc.String, Doc: "the name of a set, in place of a release"},
 			rpc.Param{
 				Name: "serial",
 				Kind: rpc.Int,
@@ -32,18 +31,13 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 		),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, new output, and a cursor", Type: ops.RolloutOutput{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			name := param.Option[string](a, "release")
-			if caller.From(ctx).Programs != "" {
-				if name == "" {
-					return nil, faults.OutOfScope("a release without a name")
-				}
-				if _, err := r.Releases(ctx, []string{name}); err != nil {
-					return nil, err
-				}
+			subject, err := parseFollowedSubject(ctx, r, a)
+			if err != nil {
+				return nil, err
 			}
 			serial := param.Option[int](a, "serial")
 			seen := param.Option[int](a, "seen")
-			return r.FollowOutput(ctx, name, serial, seen, param.Option[string](a, "cursor"))
+			return r.FollowOutput(ctx, subject, serial, seen, param.Option[string](a, "cursor"))
 		},
 	}
 }

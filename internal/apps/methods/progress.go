@@ -35,6 +35,7 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 	}
 	if r.Subject.Kind() == rollout.Set {
 		result.Set = r.To.Number
+		result.Migrator = r.Migrator
 	}
 	if failure := r.DescribeFailure(); failure.Cause != "" {
 		result.Failure = &failure
@@ -46,6 +47,14 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 	}
 	result.Text = crash.RemoveQuotes(result.Text)
 	return result
+}
+
+// SubjectOf returns the subject with which a client follows a roll-out. The kind Release also stands for an app.
+func SubjectOf(r ops.Rollout) rollout.Subject {
+	if r.Set != 0 {
+		return rollout.NewSubject(rollout.Set, r.Name)
+	}
+	return rollout.NewSubject(rollout.Release, r.Name)
 }
 
 // TimesOf returns the times of a roll-out's steps. It returns nil unless the roll-out is done and has recorded times.

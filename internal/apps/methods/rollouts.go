@@ -28,16 +28,13 @@ type RolloutOptions struct {
 	IsSpareOptional bool
 }
 
-const (
-	// DefaultSoak is the default number of seconds for which changed processes must stay RUNNING before a
-	// roll-out continues.
-	DefaultSoak = 10
-	maxSoak     = 24 * 60 * 60
-)
+// DefaultSoak is the default number of seconds for which changed processes must stay RUNNING before a roll-out
+// continues.
+const DefaultSoak = 10
 
 // NewRolloutOptions validates the roll-out options that a client sent. soak is in seconds.
 func NewRolloutOptions(first string, parallel, soak int, withoutMissing bool) (RolloutOptions, error) {
-	if parallel < 1 || soak < 0 || soak > maxSoak {
+	if parallel < 1 || soak < 0 || soak > ops.MaxSoakSeconds {
 		return RolloutOptions{}, rpc.NewFault(rpc.IncorrectParameters,
 			"parallel must be at least 1, and soak between 0 and 86400 seconds")
 	}
@@ -101,20 +98,29 @@ func rolloutMethod(r Rollouts) rpc.Method {
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many progress lines the client has already received"}),
 		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its progress lines so far", Type: ops.Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-			subject := rollout.NewSubject(rollout.Set, param.Option[string](a, "set"))
-			release := param.Option[string](a, "release")
-			if release != "" {
-				subject = rollout.NewSubject(rollout.Release, release)
-			}
-			if caller.From(ctx).Programs != "" {
-				if release == "" {
-					return nil, faults.OutOfScope(string(subject))
-				}
-				if _, err := r.Releases(ctx, []string{release}); err != nil {
-					return nil, err
-				}
+			subject, err := parseFollowedSubject(ctx, r, a)
+			if err != nil {
+				return nil, err
 			}
 			return r.Follow(ctx, subject, param.Option[int](a, "serial"), param.Option[int](a, "seen"))
 		},
 	}
+}
+
+// parseFollowedSubject returns the subject that the option release, or else the option set, names. It fails if the
+// caller may not see that subject.
+func parseFollowedSubject(ctx context.Context, r Rollouts, a rpc.Args) (subject rollout.Subject, err error) {
+	isLimited := caller.From(ctx).Programs != ""
+	release := param.Option[string](a, "release")
+	if release == "" {
+		subject = rollout.NewSubject(rollout.Set, param.Option[string](a, "set"))
+		if isLimited {
+			return "", faults.OutOfScope(string(subject))
+		}
+		return subject, nil
+	}
+	if isLimited {
+		_, err = r.Releases(ctx, []string{release})
+	}
+	return rollout.NewSubject(rollout.Release, release), err
 }

@@ -21,6 +21,9 @@ type SetRequest struct {
 	RollbackTo int
 	// Plan is the ID of the plan that the user has reviewed, or "" if there is none.
 	Plan string
+	// Force lets prepare_once run although another one may still be running. Unlike RolloutOptions.ForcesMigration, it
+	// passes no other check.
+	Force bool
 }
 
 func setMethods(r Rollouts) []rpc.Method {
@@ -32,6 +35,7 @@ func setMethods(r Rollouts) []rpc.Method {
 			Default: noRollback,
 			Doc:     "roll back instead of sending files: the number of a stored set, or 0 for the previous set",
 		},
+		rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "run prepare_once although another one may still be running"},
 		rpc.Param{
 			Name: "plan",
 			Kind: rpc.String,
@@ -103,6 +107,7 @@ func parseSetRequest(a rpc.Args) (q SetRequest, err error) {
 		Name:       param.Option[string](a, "set"),
 		RollbackTo: param.Option[int](a, "back"),
 		Plan:       param.Option[string](a, "plan"),
+		Force:      param.Option[bool](a, "force"),
 	}
 	q.RolloutOptions, err = parseRolloutOptions(a, DefaultSoak)
 	if err != nil {
@@ -119,7 +124,7 @@ func parseSetRequest(a rpc.Args) (q SetRequest, err error) {
 					"files, not both; the content of each file must be a string or base64")
 			}
 		}
-		err = config.CheckSet(q.Files)
+		err = config.CheckNewSet(q.Files)
 	}
 	if err == nil {
 		err = config.CheckName(q.Name)

@@ -26,7 +26,6 @@ func (s Saved) AppSummary() identity.AppSummary {
 	summary.Completed, summary.Pending = s.witnessedCommands()
 	summary.Installed = s.installedVersions()
 	summary.ForeignData = s.findForeignData()
-	summary.KnowsChanges = true
 	return summary
 }
 

@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // AppVersion holds what the version of an app has beyond that of a release.
@@ -19,8 +20,21 @@ type AppVersion struct {
 	// Keep is the keep option, for the nodes that the app's nodes option excludes.
 	Keep int `json:"keep,omitempty"`
 	// HasSafeModes is true if a node closes a new path of the app to other users. It is false in all versions of an app
-	// that an older daemon has set up, because other users may depend on its open modes.
+	// that an older release has set up, because other users may depend on its open modes.
 	HasSafeModes bool `json:"safe_modes,omitempty"`
+	// HasClosedCode is like HasSafeModes for the folder of the app's versions, which later releases began to close.
+	HasClosedCode bool `json:"closed_code,omitempty"`
+	// Kept is set while the version is in use because of a rollback.
+	Kept KeptOptions `json:"kept,omitzero"`
+}
+
+// KeptOptions is the protection that an app's data had before a rollback. It lasts until the next deploy.
+type KeptOptions struct {
+	IsSticky bool `json:"sticky,omitempty"`
+	// HasData makes the version count as one that declares data, when a node decides which programs get no spare.
+	HasData bool `json:"has_data,omitempty"`
+	// CopyEvery replaces the version's option copy_every, unless it is 0.
+	CopyEvery time.Duration `json:"copy_every,omitempty"`
 }
 
 // IsRemoval reports whether the request undeploys an app.
@@ -36,6 +50,7 @@ func (r *Rollout) numberAppVersion() {
 	if !r.ReusesVersion {
 		r.To.App.FirstNumber = cmp.Or(r.From.App.FirstNumber, r.To.Number)
 		r.To.App.HasSafeModes = r.From.Number == 0 || r.From.App.HasSafeModes
+		r.To.App.HasClosedCode = r.From.Number == 0 || r.From.App.HasClosedCode
 	}
 	r.Replicas = slices.Clone(r.Replicas)
 	for i := range r.Replicas {

@@ -68,7 +68,7 @@ func TestFinalRolloutIsNotUndone(t *testing.T) {
 	})
 }
 
-func TestAfterCommandRunsOnceAndOnlyWarns(t *testing.T) {
+func TestAfterCommandRunsOnceAndDegrades(t *testing.T) {
 	runScenarios(t, 3, func(s *scenario) {
 		runs := 0
 		s.decide = func(task Task, o *Outcome) {
@@ -78,11 +78,38 @@ func TestAfterCommandRunsOnceAndOnlyWarns(t *testing.T) {
 			}
 		}
 		s.deployApp()
-		r := s.want("n1", "done", "n1:1 n2:1 n3:1")
-		if lines := strings.Join(r.ProgressLines(), "\n"); runs != 1 || !strings.Contains(lines, "cold cache") {
-			t.Errorf("after ran %d times, want once, with its failure in:\n%s", runs, lines)
+		r := s.want("n1", Degraded, "n1:1 n2:1 n3:1")
+		lines := r.ProgressLines()
+		if runs != 1 || !strings.Contains(strings.Join(lines, "\n"), "cold cache") {
+			t.Errorf("after ran %d times, want once, with its failure in %q", runs, lines)
+		}
+		if last := lines[len(lines)-1]; !strings.Contains(last, "in use, but the after command has failed") {
+			t.Errorf("the result is %q", last)
 		}
 	})
+}
+
+func TestLeftFilesDegrade(t *testing.T) {
+	for _, failing := range [][]string{nil, {"n3: worker is FATAL"}} {
+		runScenarios(t, 3, func(s *scenario) {
+			s.decide = func(task Task, o *Outcome) {
+				switch task.Action {
+				case Confirm:
+					o.Failing = failing
+				case Commit:
+					o.Failing, o.LeftFiles = []string{"db.json"}, []string{"db.json"}
+				}
+			}
+			s.deployApp()
+			r := s.want("n1", Degraded, "n1:1 n2:1 n3:1")
+			lines := r.ProgressLines()
+			last := lines[len(lines)-1]
+			if !strings.Contains(last, "has written during the deploy:\ndb.json") ||
+				strings.Contains(last, "some processes") != (failing != nil) {
+				t.Errorf("with the failures %q, the result is %q", failing, last)
+			}
+		})
+	}
 }
 
 func TestAppWaitsForPortsOfRunningRollout(t *testing.T) {

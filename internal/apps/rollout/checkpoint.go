@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A node stores its state in two parts: a checkpoint with all subjects, and the Changes since then. Older daemons read
-// only the checkpoint, so this file also decides which changes must not be missing from it.
+// A node stores its state in two parts: a checkpoint with all subjects, and the Changes since then. A daemon that
+// finds the changes damaged starts from the checkpoint alone, so this file also decides what it must not lack.
 
 // Changes is the difference between a checkpoint and a later state.
 type Changes struct {

@@ -32,7 +32,7 @@ func (w *world) checkStored(h *host, stored Saved) {
 	}
 }
 
-// checkCheckpoint checks that an older daemon, which reads only the checkpoint, could take over after a crash.
+// checkCheckpoint checks that a daemon that can read only the checkpoint could take over after a crash.
 func (w *world) checkCheckpoint(h *host, saved Saved) {
 	for _, r := range saved.Rollouts {
 		held, old := saved.Inventories[r.Subject], h.checkpoint.Inventories[r.Subject]
@@ -41,13 +41,13 @@ func (w *world) checkCheckpoint(h *host, saved Saved) {
 		switch {
 		case isEnding && (complete.Is(r.From) || complete.Is(r.To)):
 		case !complete.Is(r.Complete()) || !old.Committed.Is(held.Committed):
-			w.violate("an older daemon on %s would run an outdated version of %s", h.name, r.Subject)
+			w.violate("from its checkpoint, %s would run an outdated version of %s", h.name, r.Subject)
 		case slices.ContainsFunc(held.Retained, func(v Version) bool { return !slices.ContainsFunc(old.Retained, v.Is) }):
-			w.violate("an older daemon on %s would delete a version of %s", h.name, r.Subject)
+			w.violate("from its checkpoint, %s would delete a version of %s", h.name, r.Subject)
 		}
 		task := h.core.tasks[r.Subject]
 		if (task.Action == Migrate || task.Action == RunAfter) && !old.Report.covers(&task.Rollout) {
-			w.violate("an older daemon on %s would repeat a command of %s", h.name, r.Subject)
+			w.violate("from its checkpoint, %s would repeat a command of %s", h.name, r.Subject)
 		}
 	}
 }

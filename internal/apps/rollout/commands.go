@@ -26,8 +26,11 @@ func (c *Core) beginMigration(r *Rollout) {
 	case r.Subject.Kind() == App && r.Migrator == "":
 		r.Phase = Changing
 	case slices.Contains(r.LeftOut, r.migrator()), r.MigrationTimeout > 0 && !c.isUp(r.migrator()):
-		node := r.migrator()
-		r.startRollback(node, "the node that should run prepare_once "+c.describeAbsence(node)+": deploy again")
+		node, command := r.migrator(), "deploy"
+		if r.Subject.Kind() == Set {
+			command = "apply"
+		}
+		r.startRollback(node, "the node that should run prepare_once "+c.describeAbsence(node)+": "+command+" again")
 	default:
 		r.Phase = Migrating
 	}
@@ -43,7 +46,8 @@ func (c *Core) beginAfterCommand(r *Rollout) {
 	r.AfterNode = cmp.Or(c.firstPresent(r, r.AfterNodes), r.AfterNodes[0])
 }
 
-// awaitAfterCommand begins the site check once the after command has ended. The command is never repeated.
+// awaitAfterCommand begins the site check once the after command has ended. The command is never repeated. If it has
+// failed, or its node is lost, the version stays in use and the result is Degraded.
 func (c *Core) awaitAfterCommand(r *Rollout) {
 	failure := ""
 	switch report := c.reportOf(r.AfterNode, r.Subject); {
@@ -55,7 +59,10 @@ func (c *Core) awaitAfterCommand(r *Rollout) {
 		failure = "the node " + c.describeAbsence(r.AfterNode)
 	}
 	if failure != "" {
-		r.addNotes(r.AfterNode, progress.Message("warning: the after command has failed: "+failure))
+		// Only the note has the command's output, because notifications quote the result.
+		r.addNotes(r.AfterNode, progress.Message("the after command has failed: "+failure))
+		r.AfterFailure = "the after command has failed on " + r.AfterNode
+		r.Failing = append(slices.Clip(r.Failing), r.AfterFailure)
 	}
 	r.beginSiteCheck()
 }

@@ -51,7 +51,7 @@ func (a Ancestry) with(v Version) Ancestry {
 // ancestry returns what is known about the predecessors of the complete version.
 func (r *Rollout) ancestry() Ancestry {
 	a := r.Ancestry
-	if r.Clock == 0 { // An older daemon has led the roll-out.
+	if r.Clock == 0 { // An older release has stored the roll-out without its ancestry.
 		a = Ancestry{Floor: r.MaxNumber}.with(r.From)
 	}
 	if r.hasRemovedApp() {

@@ -75,8 +75,8 @@ func (r *Rollout) yieldClaims(cluster []Rollout) (adopted Rollout, hasYielded bo
 	})
 }
 
-// restoreClaims takes the claims that an older daemon has dropped from another state of the same subject. It reports
-// whether r has changed.
+// restoreClaims takes the claims that an older release has not stored in r from another state of the same subject. It
+// reports whether r has changed.
 func (r *Rollout) restoreClaims(other *Rollout) (hasChanged bool) {
 	before := len(r.Claims) + len(r.FromClaims)
 	if r.Claims == nil && r.ID == other.ID {

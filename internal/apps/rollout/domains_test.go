@@ -66,7 +66,7 @@ func TestLimitOfNamesInCluster(t *testing.T) {
 	}
 }
 
-func TestClaimsSurviveOlderMaster(t *testing.T) {
+func TestClaimsSurviveCopyWithoutThem(t *testing.T) {
 	known := claimAfter(nil, "shop", 1, "a.test")
 	finished, failed := known, claimAfter(&known, "shop", 2)
 	known.Phase, failed.Phase = Committing, RolledBack

@@ -5,7 +5,7 @@ import "github.com/supvisors/supvisors/internal/api/ops/progress"
 // setError records in the report that its task has failed.
 func (p *Report) setError(err error) {
 	p.Error = err.Error()
-	if f := progress.FailureOf(err); f.Cause != p.Error {
+	if f := progress.FailureOf(err); f.Cause != p.Error || f.HasUnknownDependency {
 		p.Failure = f
 	}
 }
@@ -16,7 +16,7 @@ func (r *Rollout) rollBackAfter(failedNode string, report Report) {
 	r.Failure = report.Failure
 }
 
-// reasonParts returns the parts of Reason, even if it has passed through an older daemon.
+// reasonParts returns the parts of Reason, even if only its text was reported or stored.
 func (r *Rollout) reasonParts() progress.Failure {
 	if r.Failure.Cause != "" {
 		return r.Failure

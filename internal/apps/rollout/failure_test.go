@@ -20,11 +20,11 @@ func TestReportedFailureKeepsItsParts(t *testing.T) {
 	forwarded := r
 	forwarded.Failure = progress.Failure{}
 	if r.compare(&forwarded) <= 0 {
-		t.Error("the copy with the parts does not outrank the copy of an older daemon")
+		t.Error("the copy with the parts does not outrank a copy without them")
 	}
 }
 
-func TestFailureOfOlderDaemon(t *testing.T) {
+func TestFailureStoredAsText(t *testing.T) {
 	const crash = `web is BACKOFF
 last output: ImportError
 the last lines of web:

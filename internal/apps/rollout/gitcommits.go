@@ -1,7 +1,7 @@
 package rollout
 
-// WithCommitFrom returns v with the Git commit that another copy of the same version has, unless v has one. Older
-// daemons drop the commit from the versions that they store or relay.
+// WithCommitFrom returns v with the Git commit that another copy of the same version has, unless v has one. A
+// copy that an older release has stored may lack the commit.
 func (v Version) WithCommitFrom(others ...Version) Version {
 	for _, other := range others {
 		if v.Commit.IsZero() && v.Is(other) {

@@ -8,8 +8,7 @@ import (
 // Identity identifies the cluster that a node's roll-outs belong to. Nodes merge roll-outs only within one
 // cluster, so a machine that was tested elsewhere cannot overwrite the state of the cluster that it joins.
 //
-// The ID is empty on a new node, on a node that runs an older daemon, and after a daemon upgrade until the
-// Master creates an ID.
+// The ID is empty on a new node, and in a stored state that predates identities, until the Master creates an ID.
 type Identity struct {
 	ID string `json:"id,omitempty"`
 	// Shared is true once another node was seen with this ID.
@@ -31,13 +30,6 @@ func (c *Core) isForeign(node string) bool {
 	n := c.updates[node]
 	isNew := len(n.Rollouts) == 0 && (!n.Identity.Shared || len(c.rollouts) == 0)
 	return c.foreign[node] && !isNew
-}
-
-// hidesRolloutsFrom reports whether this node must send its roll-outs in Update.OwnRollouts. That is the case
-// if the receiver may belong to another cluster, whose state an older daemon would overwrite.
-func (c *Core) hidesRolloutsFrom(node string) bool {
-	n, isKnown := c.updates[node]
-	return c.isForeign(node) || c.identity.Standalone && (!isKnown || len(n.Rollouts) > 0)
 }
 
 // isSameCluster reports whether the sender of an update belongs to the same cluster as this node.

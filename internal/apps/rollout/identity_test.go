@@ -41,7 +41,7 @@ func (s *scenario) wipe(nodes ...string) {
 	}
 }
 
-// dropIdentity removes the cluster identity from the disks of the given nodes, as if an older daemon had
+// dropIdentity removes the cluster identity from the disks of the given nodes, as if an older release had
 // written them.
 func (s *scenario) dropIdentity(nodes ...string) {
 	for _, node := range nodes {

@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
 )
 
-// parseLegacyFailure splits the text of a failure that an older daemon has written or forwarded. Its strings are frozen
-// copies of that daemon's wording. A text that it does not recognize is the cause.
+// parseLegacyFailure splits the text of a failure that an older release has stored without its parts. Its strings are
+// frozen copies of that release's wording. A text that it does not recognize is the cause.
 func parseLegacyFailure(text string) progress.Failure {
 	lines := strings.Split(text, "\n")
 	f := progress.Failure{Cause: lines[0]}
@@ -25,7 +25,7 @@ func parseLegacyFailure(text string) progress.Failure {
 		case hasQuote && begins("the last lines of ", "last output", "exception: "):
 			// These lines introduce or repeat the output.
 		case begins("If the program cannot run twice", "The spare did not pass"):
-			// An older daemon gives this advice without evidence.
+			// An older release gave this advice without evidence.
 		case len(f.Output) > 0 && !begins("template:"), begins("that node has the output in ", "the host "):
 			f.Advice = append(f.Advice, line)
 		default:

@@ -31,7 +31,7 @@ func (w *world) checkMajority(h *host, before map[Subject]*Rollout) {
 func (w *world) checkMigrationsAreKnown() {
 	for _, h := range w.nodes {
 		for subject, task := range h.tasks {
-			if h.core == nil || task.Action != Migrate || subject.Kind() == Set {
+			if h.core == nil || task.Action != Migrate || subject.Kind() == Set && !w.setsMigrate {
 				continue
 			}
 			unaware := slices.DeleteFunc(slices.Clone(task.Rollout.Nodes), func(node string) bool {
@@ -167,6 +167,26 @@ func TestLostMigrationIsRememberedUntilItsNodeReports(t *testing.T) {
 			s.wantMigrators("after the healing", h.name)
 		}
 	})
+}
+
+func TestLostMigrationOfSetIsRemembered(t *testing.T) {
+	for setsMigrate, want := range map[bool][]string{false: nil, true: {"n1"}} {
+		runScenarios(t, 3, func(s *scenario) {
+			set := NewSubject(Set, MainSet)
+			s.setsMigrate = setsMigrate
+			s.migrationTime = time.Minute
+			if _, err := s.order(s.host("n1"), set, 1, ""); err != nil {
+				t.Fatal(err)
+			}
+			s.runUntil(func() bool { task := s.host("n1").tasks[set]; return task != nil && task.Action == Migrate })
+			s.kill(s.host("n1"))
+			s.run()
+			informed := slices.Compact(append(s.migrators("n2"), s.migrators("n3")...))
+			if !slices.Equal(informed, want) {
+				t.Errorf("the other nodes know of migrations on %v, want %v", informed, want)
+			}
+		})
+	}
 }
 
 func TestLostMigrationExpires(t *testing.T) {

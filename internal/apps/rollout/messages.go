@@ -25,15 +25,14 @@ type sentState struct {
 	reports  map[Subject]Report
 }
 
-// IsPartial reports whether the update omits the subjects that have not changed. An older daemon would mistake it for
-// the full state, so the driver must send it in a way that such a daemon refuses.
+// IsPartial reports whether the update omits the subjects that have not changed.
 func (n *Update) IsPartial() bool { return n.Base != 0 }
 
 // MessageFor builds the next message for a node. It is partial if that node has accepted the previous one.
 func (c *Core) MessageFor(node string) Message {
 	base := c.delivered[node]
 	delete(c.delivered, node)
-	if !c.updates[node].KnowsPartial || c.hasDroppedSubject(base) {
+	if !c.hasReported(node) || c.hasDroppedSubject(base) {
 		base = sentState{}
 	}
 	update := c.updateSince(base, node)
@@ -73,28 +72,17 @@ func (c *Core) updateSince(base sentState, node string) Update {
 		IsSynced:     c.isSynced,
 		Reports:      make(map[Subject]Report, len(c.inventories)),
 		Identity:     c.identity,
-		KnowsStages:  true,
-		KnowsRounds:  true,
-		KnowsClock:   true,
-		KnowsPartial: true,
-		KnowsSoaking: true,
 		Behind:       map[Subject]string{},
 		Waits:        maps.Clone(c.waits),
 		Soaks:        maps.Clone(c.soaks),
 		Soaking:      slices.Clone(c.soaking),
 		FailedSpares: maps.Clone(c.failedSpares),
+		update07:     newUpdate07(),
 	}
 	for _, subject := range c.subjects() {
-		switch r := c.rollouts[subject]; {
-		case r == base.rollouts[subject]:
-		case subject.Kind() == App:
-			n.Apps = append(n.Apps, *r)
-		default:
+		if r := c.rollouts[subject]; r != base.rollouts[subject] {
 			n.Rollouts = append(n.Rollouts, *r)
 		}
-	}
-	if c.hidesRolloutsFrom(node) {
-		n.Rollouts, n.OwnRollouts = nil, n.Rollouts
 	}
 	for subject, inventory := range c.inventories {
 		n.Reports[subject] = c.reportOf(c.cfg.Self, subject)

@@ -22,7 +22,6 @@ func (w *world) send(from, to *host, attempt int) {
 		return
 	}
 	full, m := sender.UpdateFor(to.name), sender.MessageFor(to.name)
-	m.Update.KnowsPartial = !from.isOld
 	w.onSend(m)
 	if w.rand.IntN(10) == 0 {
 		w.later(to, w.upTo(5*time.Second), func() { w.receive(to, m.Update, full) })
@@ -35,7 +34,7 @@ func (w *world) send(from, to *host, attempt int) {
 		isAccepted := w.receive(to, m.Update, full)
 		if !isAccepted || w.isLost() {
 			retry()
-		} else if !from.isOld {
+		} else {
 			sender.Delivered(m)
 		}
 	})
@@ -45,16 +44,12 @@ func (w *world) isLost() bool { return !w.isLossless && w.rand.IntN(10) == 0 }
 
 // receive passes an update to a node, and checks that the node then knows the full state of the sender.
 func (w *world) receive(h *host, update, full Update) (isAccepted bool) {
-	if h.isOld && update.IsPartial() {
-		return false
-	}
 	isAccepted = h.core.Receive(update)
 	known := h.core.updates[update.From]
 	if !isAccepted || !update.IsPartial() || known.Seq != update.Seq {
 		return isAccepted
 	}
-	want := slices.Concat(full.Rollouts, full.OwnRollouts, full.Apps)
-	differences := Saved{Rollouts: want}.ChangesSince(Saved{Rollouts: known.Rollouts})
+	differences := Saved{Rollouts: full.Rollouts}.ChangesSince(Saved{Rollouts: known.Rollouts})
 	if len(differences.Rollouts)+len(differences.Dropped) > 0 || !reflect.DeepEqual(known.Reports, full.Reports) {
 		w.violate("%s has a wrong picture of %s: got %+v, want %+v", h.name, update.From, known, full)
 	}
@@ -76,30 +71,24 @@ func (w *world) deploy(t *testing.T, name string) {
 
 func TestMessageHasOnlyChanges(t *testing.T) {
 	w := newWorld(1, 3)
-	w.host("n3").isOld = true
 	w.run()
 	for i := range 5 {
 		w.deploy(t, fmt.Sprint("app", i))
 	}
 	master, peer := w.host("n1").core, w.host("n2").core
-	for _, node := range []string{"n2", "n3"} {
-		m := master.MessageFor(node)
-		w.host(node).core.Receive(m.Update)
-		master.Delivered(m)
-	}
+	m := master.MessageFor("n2")
+	peer.Receive(m.Update)
+	master.Delivered(m)
 	request := Request{Subject: NewSubject(App, "shop"), Nodes: []string{"n2"}}
 	if _, err := master.Start(request, 0, w.time()); err != nil {
 		t.Fatal(err)
 	}
 	partial := master.MessageFor("n2").Update
-	if len(partial.Apps) != 1 || len(partial.Reports) != 0 {
-		t.Errorf("the update has %d roll-outs and %d reports, want 1 and 0", len(partial.Apps), len(partial.Reports))
+	if len(partial.Rollouts) != 1 || len(partial.Reports) != 0 {
+		t.Errorf("the update has %d roll-outs and %d reports, want 1 and 0", len(partial.Rollouts), len(partial.Reports))
 	}
-	if got := len(master.MessageFor("n2").Update.Apps); got != 6 {
+	if got := len(master.MessageFor("n2").Update.Rollouts); got != 6 {
 		t.Errorf("the update after a lost one has %d roll-outs, want 6", got)
-	}
-	if got := len(master.MessageFor("n3").Update.Apps); got != 6 {
-		t.Errorf("the update for an older daemon has %d roll-outs, want 6", got)
 	}
 	if New(peer.cfg, peer.Saved()).Receive(partial) {
 		t.Error("a restarted node has accepted a partial update")
@@ -132,9 +121,9 @@ func TestUrgentMessagesGrowLinearly(t *testing.T) {
 func TestForgottenNodeLeavesNothing(t *testing.T) {
 	c := New(Config{Self: "n1", NewID: func() string { return "id" }}, Saved{})
 	c.Receive(Update{From: "n2"})
-	c.MarkUnsupported("n2")
+	c.MarkRefusing("n2")
 	c.ForgetNode("n2")
-	if left := len(c.updates) + len(c.reports) + len(c.received) + len(c.unsupported) + len(c.foreign); left > 0 {
+	if left := len(c.updates) + len(c.reports) + len(c.received) + len(c.refusing) + len(c.foreign); left > 0 {
 		t.Errorf("%d entries are left", left)
 	}
 }

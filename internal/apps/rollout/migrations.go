@@ -13,7 +13,7 @@ import (
 const (
 	// MigrationGrace is the time between SIGTERM and SIGKILL for a migration that is cut short.
 	MigrationGrace = 30 * time.Second
-	// assumedMigrationTimeout is the default of prepare_timeout. It applies if an older daemon has dropped the value.
+	// assumedMigrationTimeout is the default of prepare_timeout. It applies if a stored roll-out lacks the value.
 	assumedMigrationTimeout = 10 * time.Minute
 )
 
@@ -41,6 +41,17 @@ func (s Saved) OpenMigrations(now time.Time) (open []Migration) {
 	return open
 }
 
+// mayMigrate reports whether the phase Migrating may run a command.
+func (o *Request) mayMigrate() bool { return o.Subject.Kind() != Set || o.Migrator != "" }
+
+// DescribeMigrations returns a line for each prepare_once command of a set, for its plan and its progress.
+func (o *Request) DescribeMigrations() (lines []string) {
+	for _, program := range o.Migrations {
+		lines = append(lines, "prepare_once of "+program.String()+" runs on "+o.Migrator+" before any process changes")
+	}
+	return lines
+}
+
 // migrationLog is a node's record of migrations.
 type migrationLog struct {
 	now  time.Time
@@ -57,7 +68,7 @@ type witness struct {
 // add records the migration of a roll-out, and reports whether it is new.
 func (l *migrationLog) add(r *Rollout) bool {
 	isKnown := slices.ContainsFunc(l.open, func(m Migration) bool { return m.Subject == r.Subject && m.Rollout == r.ID })
-	if isKnown || r.Subject.Kind() == Set {
+	if isKnown || !r.mayMigrate() {
 		return false
 	}
 	l.open = append(l.open, Migration{

@@ -38,8 +38,8 @@ type Inventory struct {
 	Behind      string `json:"-"`
 	BehindOf    ID     `json:"-"`
 	HasNoSource bool   `json:"-"`
-	// failingAtCommit holds Outcome.Failing of the last Commit task, whose report follows the Prune task.
-	failingAtCommit []string
+	// commitOutcome is the outcome of the last Commit task, whose report follows the Prune task.
+	commitOutcome Outcome
 }
 
 // Trial is a version that a node runs tentatively, until all nodes have proved healthy with it.
@@ -68,9 +68,11 @@ type Report struct {
 	Checked int `json:"judged,omitempty"`
 	NoteList
 	Failing []string `json:"failing,omitempty"`
+	// LeftFiles repeats the entries of Failing that are about written files which the new version of an app lacks.
+	LeftFiles []string `json:"left_files,omitempty"`
 	// IsSick is true if Error is the fault of the node, and not of the version.
 	IsSick bool `json:"sick,omitempty"`
-	// Failure has the parts of Error. It is zero if Error is only a cause, or comes from an older daemon.
+	// Failure has the parts of Error. It is zero if Error is only a cause, or was stored without its parts.
 	Failure progress.Failure `json:"failure,omitzero"`
 }
 
@@ -155,10 +157,11 @@ type Outcome struct {
 	Retained []Version
 	// Time is the Unix time at which the task ended.
 	Time int64
-	// Notes, Failing and Checked are copied into the node's Report.
-	Notes   []progress.Note
-	Failing []string
-	Checked int
+	// Notes, Failing, LeftFiles and Checked are copied into the node's Report.
+	Notes     []progress.Note
+	Failing   []string
+	LeftFiles []string
+	Checked   int
 }
 
 // ErrNoSource is wrapped by the error of a task that failed because no node could send the version's content.
@@ -214,7 +217,7 @@ func (c *Core) scheduleTasks() {
 		case action != 0 && !c.paused:
 			c.startTask(Task{Action: action, Version: version, Rollout: *r, Inventory: h})
 		case action == 0 && c.needsIdleReport(r, h):
-			c.report(r, h, Outcome{Failing: h.failingAtCommit})
+			c.report(r, h, h.commitOutcome)
 		}
 	}
 }
@@ -327,7 +330,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	case Commit:
 		h.commit(t.Version)
 		if r.Phase == Committing {
-			h.failingAtCommit = o.Failing
+			h.commitOutcome = Outcome{Notes: o.Notes, Failing: o.Failing, LeftFiles: o.LeftFiles}
 		}
 	case Adopt:
 		if o.Err != nil {
@@ -349,7 +352,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	}
 	c.setInventory(subject, h)
 	c.out.Save = true
-	if h.Behind != wasBehind || t.Action == Migrate && subject.Kind() != Set {
+	if h.Behind != wasBehind || t.Action == Migrate && r.mayMigrate() {
 		c.notifyAll()
 	}
 	switch {
@@ -400,7 +403,7 @@ func (h *Inventory) commit(v Version) {
 
 // report stores this node's result for the current stage, and schedules an update to the Master.
 func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
-	h.failingAtCommit = nil
+	h.commitOutcome = Outcome{}
 	h.Report = Report{
 		Rollout:  r.ID,
 		Phase:    r.Phase,
@@ -409,6 +412,8 @@ func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
 		NoteList: NoteList{}.with(o.Notes...),
 		Failing:  o.Failing,
 		Checked:  o.Checked,
+
+		LeftFiles: o.LeftFiles,
 	}
 	if o.Err != nil {
 		h.Report.setError(o.Err)

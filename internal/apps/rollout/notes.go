@@ -19,8 +19,8 @@ func (r *Rollout) addNotes(node string, notes ...progress.Note) {
 	}
 }
 
-// NoteList is the form in which a node sends its notes to the Master. Older daemons know only the texts, so the facts
-// travel in a second list with the same order.
+// NoteList is the form in which a node stores its notes, and sends them to the Master. The facts are a second list with
+// the same order, which a report that an older release has stored may lack.
 type NoteList struct {
 	Texts []string         `json:"notes,omitempty"`
 	Facts []progress.Facts `json:"note_facts,omitempty"`

@@ -134,9 +134,9 @@ func TestRollbackEndsDespiteCommittedNode(t *testing.T) {
 	})
 }
 
-// TestOlderPeerTakesTheWinner checks that the later command also gets the greater ID, which is all that an older daemon
-// compares.
-func TestOlderPeerTakesTheWinner(t *testing.T) {
+// TestLoserWithoutClockStaysOutranked checks that the later command also wins against a copy of the loser that was
+// stored without timestamps, although that copy has the greater ID.
+func TestLoserWithoutClockStaysOutranked(t *testing.T) {
 	runScenarios(t, 3, func(s *scenario) {
 		n1 := s.host("n1")
 		s.setCut("n3", true)
@@ -149,9 +149,6 @@ func TestOlderPeerTakesTheWinner(t *testing.T) {
 		n1.core.Receive(Update{From: "n2", Identity: n1.core.identity, Rollouts: []Rollout{loser}})
 		s.applyEffects(n1)
 		s.wantAfterHealing(hotfix, first, second)
-		if got := n1.core.rollouts[mainSet].completeID(); got.compare(loser.ID) <= 0 {
-			t.Errorf("an older daemon prefers %v to %v", loser.ID, got)
-		}
 	})
 }
 

@@ -5,8 +5,7 @@ import "slices"
 // This file decides when a node has its turn, in which it may replace the replicas that serve. Within a turn, the
 // cluster's budget of unavailable replicas decides when each of them stops.
 
-// Pace says how a roll-out may be faster than one turn after another. The zero value, which older daemons leave,
-// allows only Request.Parallel.
+// Pace says how a roll-out may be faster than one turn after another. The zero value allows only Request.Parallel.
 type Pace struct {
 	// OverlapsSoaks is true if, after the canary, a node's turn ends when its soak begins.
 	OverlapsSoaks bool `json:"overlaps_soaks,omitempty"`

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops/progress"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/domain"
 )
@@ -35,8 +36,9 @@ type PageResponse struct {
 	// Fault says why the page did not load despite its status. It is set only for a new replica, and only if the old
 	// version's page is complete.
 	Fault string `json:"-"`
-	// FinalStatus is the status after those redirects, or 0. It is known only for a new replica.
-	FinalStatus int `json:"-"`
+	// FinalStatus is the status after those redirects. It is 0 if they were not followed to a response, or if a node
+	// with release 0.7 has requested the page.
+	FinalStatus int `json:"final_status,omitempty"`
 	// MayLackPage is copied from the URL's cluster.Takeover, only for a new replica. If it is true, status 400 counts as
 	// good.
 	MayLackPage bool `json:"-"`
@@ -56,9 +58,21 @@ func (r PageResponse) MayShowMaintenance() bool {
 	return r.Status == 503 || isUnfinishedRedirect
 }
 
-// turnsVisitorAway reports whether the page is missing or forbidden, or demands a login.
-func (r PageResponse) turnsVisitorAway() bool {
-	return r.Status == 401 || r.Status == 403 || r.Status == 404
+// turnsVisitorAway reports whether the page is forbidden, or demands a login.
+func (r PageResponse) turnsVisitorAway() bool { return r.Status == 401 || r.Status == 403 }
+
+// LastStatus returns the status after the redirects if that is known, and otherwise the first status.
+func (r PageResponse) LastStatus() int { return cmp.Or(r.FinalStatus, r.Status) }
+
+// hidesLastStatus reports whether the response is a redirect whose end is not known.
+func (r PageResponse) hidesLastStatus() bool { return r.Status/100 == 3 && r.FinalStatus == 0 }
+
+// IsMissing reports whether the page gives status 404, either directly or after redirects.
+func (r PageResponse) IsMissing() bool { return r.LastStatus() == 404 }
+
+// showsPage reports whether a visitor is known to get a page, or to be sent on to another site.
+func (r PageResponse) showsPage() bool {
+	return r.Status != 0 && r.LastStatus() < 400 && !r.hidesLastStatus()
 }
 
 // String describes the response for users.
@@ -68,6 +82,9 @@ func (r PageResponse) String() string {
 	}
 	if r.Fault != "" {
 		return fmt.Sprintf("status %d and %s", r.Status, r.Fault)
+	}
+	if r.IsMissing() && r.Status != 404 {
+		return fmt.Sprintf("status %d, which leads to status 404", r.Status)
 	}
 	return fmt.Sprintf("status %d", r.Status)
 }
@@ -126,7 +143,7 @@ func (c PageComparison) IsInMaintenance() bool {
 
 // MayHideMaintenance reports whether IsInMaintenance depends on a redirect of the new version that was not followed.
 func (c PageComparison) MayHideMaintenance() bool {
-	return c.New.Last.Status/100 == 3 && c.New.Last.FinalStatus == 0 && c.Old.Last.MayShowMaintenance()
+	return c.New.Last.hidesLastStatus() && c.Old.Last.MayShowMaintenance()
 }
 
 // Judge returns a *PageError if the new version fails where the old one works, so that a rollback would help. If both
@@ -137,6 +154,12 @@ func (c PageComparison) Judge() error {
 		return &PageError{Comparison: c}
 	}
 	return nil
+}
+
+// HasLostPage reports whether the old version shows the page, and the new version gives status 404. That fails a
+// deploy unless the new version answers other requests, as an API without a front page does.
+func (c PageComparison) HasLostPage() bool {
+	return c.Old.Works() && c.Old.Last.showsPage() && c.New.Last.IsMissing() && !c.New.Last.MayLackPage
 }
 
 // Notes describes a comparison that has passed. A page that works as before needs no note.
@@ -158,18 +181,14 @@ func (c PageComparison) Notes() []progress.Note {
 	case c.IsFirst, c.New.Last.MayLackPage:
 		return progress.Messages(text)
 	case c.New.Last.turnsVisitorAway() && hasChanged && !c.IsRollback:
-		condition := "if the page should be open to all"
-		if c.New.Last.Status == 404 {
-			condition = "if the page should exist"
-		}
-		return progress.Messages("warning: " + text + "; " + condition + ", use rollback " + c.Program.Group)
+		return progress.Messages("warning: " + text + "; if the page should be open to all, use rollback " + c.Program.Group)
 	}
 	return nil
 }
 
 // AdviseOnPage returns a clause that says where to look for the cause of a bad response.
 func AdviseOnPage(program process.Namespec, response PageResponse) string {
-	logs := "see supervisorctl logs " + program.String()
+	logs := "see supervisorctl logs " + shellword.Quote(program.String())
 	switch response.Status {
 	case 0:
 		return "check that the program serves HTTP on 127.0.0.1:$PORT, and " + logs
@@ -187,6 +206,10 @@ type PageError struct{ Comparison PageComparison }
 // Error implements error.
 func (e *PageError) Error() string {
 	c := e.Comparison
+	if c.HasLostPage() {
+		return fmt.Sprintf("%s gives %s (previous version: %s), and no other page has answered a visitor. "+
+			"If the program needs no front page, deploy once with --soak 0", c.URL, c.New.Last, c.Old.Last)
+	}
 	text := fmt.Sprintf("%s has failed %d requests in a row, the last with %s (previous version: %s)",
 		c.URL, c.New.Streak, c.New.Last, c.Old.Last)
 	switch c.New.Last.Status {
@@ -203,6 +226,10 @@ func (e *PageError) Error() string {
 
 // SkipsGate reports whether the user has asked for the replicas of the version to be admitted whatever their pages are.
 func (o *Request) SkipsGate() bool { return o.IsForced || o.Soak == 0 && !o.ReusesVersion }
+
+// RequiresOldPages reports whether a front page that turns into status 404 can fail the request. A rollback is exempt,
+// because its version may never have had that page.
+func (o *Request) RequiresOldPages() bool { return !o.SkipsSiteCheck() && !o.ReusesVersion }
 
 // MovedPages returns the takeovers of a program whose pages are compared.
 func (o *Request) MovedPages(program process.Namespec) (pages []cluster.Takeover) {

@@ -13,7 +13,8 @@ import (
 type Prelude struct {
 	// Removals lists the processes and programs that must be gone from their nodes before anything new is created.
 	Removals []EarlyRemoval `json:"removals,omitempty"`
-	// Starts lists the new required steps, the new dependencies and the new processes before them, in start order.
+	// Starts lists the new and the changed required steps, the new dependencies and the new processes before them, in
+	// start order.
 	Starts []EarlyStart `json:"starts,omitempty"`
 	// Restarts lists the running processes that the set changes, and that start before all of the new required steps.
 	Restarts []string `json:"restarts,omitempty"`

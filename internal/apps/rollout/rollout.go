@@ -94,14 +94,14 @@ type Version struct {
 	Restores int `json:"restores,omitempty"`
 
 	// Author is the caller who uploaded the version or requested a rollback to it, with the permissions that
-	// the caller had at that time. Older daemons do not store this field.
+	// the caller had at that time. A version that an older release has stored may lack it.
 	Author caller.Caller `json:"author,omitzero"`
 
 	// FileSum is the SHA-256 hash of the user's file. It is set if a node has wrapped that file in an archive, or if
 	// the client reports that it has repacked the archive of an app.
 	FileSum string `json:"file_sum,omitempty"`
 
-	// Commit is the Git commit of the files. It is not part of any sum, and older daemons drop it.
+	// Commit is the Git commit of the files. It is not part of any sum, and a stored version may lack it.
 	Commit git.Commit `json:"commit,omitzero"`
 
 	App AppVersion `json:"app,omitzero"`
@@ -166,12 +166,11 @@ func (p Phase) State() string {
 	return cmp.Or(map[Phase]string{RolledBack: "back", RollbackFailed: "failed", Done: "done"}[p], "running")
 }
 
-// Degraded is the state of a roll-out whose version is in use although some processes that should run do not, or a
-// front page does not serve.
+// Degraded is the state of a roll-out whose version is in use although some processes that should run do not, the
+// after command has failed, or a front page does not serve.
 const Degraded = "degraded"
 
-// Stage subdivides the phases Changing and RollingBack. The numeric values are persisted. Older daemons ignore
-// the stage, and end these phases after InTurn.
+// Stage subdivides the phases Changing and RollingBack. The numeric values are persisted.
 type Stage int
 
 // These are the stages. A rollback uses only InTurn and Starting.
@@ -207,9 +206,11 @@ type Request struct {
 	By     caller.Caller `json:"by"`
 
 	// Migrator is the node that runs prepare_once. If it is empty, a release uses the first entry of Nodes, and an
-	// app has no such command.
+	// app or a set has no such command.
 	Migrator string `json:"migrator,omitempty"`
-	// MigrationTimeout is that node's prepare_timeout. It is 0 without prepare_once, and older daemons drop it.
+	// Migrations lists the programs of a set whose prepare_once that node runs, in this order.
+	Migrations []process.Namespec `json:"migrations,omitempty"`
+	// MigrationTimeout is that node's prepare_timeout, or the time for all Migrations. It is 0 without prepare_once.
 	MigrationTimeout time.Duration `json:"migration_timeout,omitempty"`
 	// Scope names the managed processes that the version affects, as "group:process" or "group:*".
 	Scope []string `json:"scope,omitempty"`
@@ -219,20 +220,26 @@ type Request struct {
 	// Autostart names the managed processes that the Master starts once: those with autostart=true that the version
 	// adds, and the required steps that it adds to an existing application with a start_sequence.
 	Autostart []string `json:"autostart,omitempty"`
-	// HasScope is false if an older daemon planned or led the roll-out. Such a daemon drops Scope, Tolerated
-	// and Autostart, so the Master does not know which managed processes to start.
-	HasScope bool `json:"has_scope,omitempty"`
-	// Prelude is zero unless a set adds a required step before a process that it restarts, or adds a dependency that
-	// would otherwise start too late.
+	// ChangedSteps lists the required steps whose command a set changes.
+	ChangedSteps []ChangedStep `json:"changed_steps,omitempty"`
+	// Prelude is zero unless a set adds or changes a required step before a process that it restarts, or adds a
+	// dependency that would otherwise start too late.
 	Prelude Prelude `json:"prelude,omitzero"`
 	// Additions lists the new programs of a set. Predecessors lists the removed processes that prevent an early start
 	// of these programs. Both are used only to explain a failure.
 	Additions    []Addition `json:"additions,omitempty"`
 	Predecessors []string   `json:"predecessors,omitempty"`
 
+	// Succession is zero unless a set adds or removes a process with the policy QUORUM.
+	Succession Succession `json:"succession,omitzero"`
+
+	// CarriedStops lists the programs that were stopped everywhere, and stay stopped although the set changes their kind.
+	CarriedStops []KindChange `json:"carried_stops,omitempty"`
+
 	// Replicas describes the replicated programs that the version affects.
 	Replicas []cluster.ReplicaChange `json:"replicas,omitempty"`
-	// IsAllAtOnce is true if all nodes switch at the same time, because nothing runs yet that could go down.
+	// IsAllAtOnce is true if all nodes switch at the same time, because nothing runs yet that could go down, or because
+	// a rollback would fail in every order.
 	IsAllAtOnce bool `json:"all_at_once,omitempty"`
 	Pace        Pace `json:"pace,omitzero"`
 
@@ -264,8 +271,10 @@ type Request struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Claims lists the domain names of the version To.
 	Claims []DomainClaim `json:"domains,omitempty"`
-	// PagesBefore has the responses from before the roll-out, for the site check. Older daemons drop it.
+	// PagesBefore has the responses from before the roll-out, for the site check.
 	PagesBefore PagesBefore `json:"pages_before,omitempty"`
+
+	request07
 }
 
 // migrator returns the node that runs prepare_once.
@@ -305,7 +314,7 @@ type Rollout struct {
 	FailedNode string `json:"culprit,omitempty"`
 	// Reason explains why the rollback started, or which application failed to start.
 	Reason string `json:"text,omitempty"`
-	// Failure has the parts of Reason, if a report had them. Older daemons drop it, so readers use DescribeFailure.
+	// Failure has the parts of Reason, if a report had them. Readers use DescribeFailure, which needs none.
 	Failure progress.Failure `json:"failure,omitzero"`
 	// RollbackErrors has one line for each node on which the rollback failed.
 	RollbackErrors string `json:"stuck,omitempty"`
@@ -315,8 +324,8 @@ type Rollout struct {
 	// It is 0 outside the phase Changing. Lost lists the nodes that were down when the last repetition began.
 	Round int      `json:"round,omitempty"`
 	Lost  []string `json:"lost,omitempty"`
-	// Confirmed is true if the stage Confirming has completed. It is false if the Master was an older daemon or
-	// if a node was lost or restarted. In that case, the Master runs the task Launch in the phase Launching.
+	// Confirmed is true if the stage Confirming has completed. It is false if a node was lost or restarted. In that
+	// case, the Master runs the task Launch in the phase Launching.
 	Confirmed bool `json:"confirmed,omitempty"`
 	// Notes describe which processes the nodes have restarted and checked.
 	Notes []Note `json:"notes,omitempty"`
@@ -329,6 +338,10 @@ type Rollout struct {
 	LeftOut []string `json:"left_out,omitempty"`
 	// AfterNode is the node that the Master has chosen for the after command.
 	AfterNode string `json:"after_node,omitempty"`
+	// AfterFailure repeats the entry that a failure of that command has added to Failing.
+	AfterFailure string `json:"after_failure,omitempty"`
+	// LeftFiles repeats the entries of Failing that are about written files which the new version of an app lacks.
+	LeftFiles []string `json:"left_files,omitempty"`
 	// SiteStep is the progress of the site check. BadPages repeats the entries that this check has added to Failing.
 	SiteStep SiteStep `json:"site_step,omitempty"`
 	BadPages []string `json:"bad_pages,omitempty"`
@@ -365,7 +378,7 @@ func (r *Rollout) Complete() Version {
 }
 
 // AuthorOf returns the caller who uploaded the given version of this roll-out's subject. For a version that an
-// older daemon stored, the author is only known until the next roll-out starts. After that, AuthorOf returns
+// older release stored, the author is only known until the next roll-out starts. After that, AuthorOf returns
 // the zero value.
 func (r *Rollout) AuthorOf(v Version) caller.Caller {
 	if v.Author == (caller.Caller{}) && v.Is(r.To) {
@@ -390,7 +403,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		cmp.Compare(r.RolledBackNodes, o.RolledBackNodes),
 		cmp.Compare(r.FailedNode, o.FailedNode), cmp.Compare(r.Reason, o.Reason),
 		cmp.Compare(r.RollbackErrors, o.RollbackErrors),
-		// Older daemons drop the following fields, so these fields must be compared last.
+		// A stored copy may lack the following fields, so these fields must be compared last.
 		cmp.Compare(r.Round, o.Round), cmp.Compare(r.Stage, o.Stage),
 		slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
 		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode),
@@ -398,7 +411,8 @@ func (r *Rollout) compare(o *Rollout) int {
 		slices.Compare(r.Sick, o.Sick), slices.Compare(r.DroppedSpares, o.DroppedSpares),
 		cmp.Compare(r.doubtProgress(), o.doubtProgress()), slices.Compare(r.Uninformed, o.Uninformed),
 		r.Times.compare(o.Times), cmp.Compare(r.Failure.Cause, o.Failure.Cause),
-		cmp.Compare(r.SiteStep, o.SiteStep),
+		cmp.Compare(r.SiteStep, o.SiteStep), cmp.Compare(r.AfterFailure, o.AfterFailure),
+		slices.Compare(r.LeftFiles, o.LeftFiles),
 	)
 }
 

@@ -58,7 +58,6 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 			case event < 3:
 				// In one of three cases, the node restarts so quickly that the other nodes do not notice.
 				w.kill(h)
-				h.isOld = w.rand.IntN(4) == 0
 				if event == 0 {
 					w.boot(h)
 				}
@@ -124,7 +123,7 @@ func TestPlanted(t *testing.T) {
 			Fix:       "!h.Committed.Is(old.Committed) || slices",
 			Without:   "false && slices",
 			Test:      "TestSimulationOfApps",
-			Violation: "an older daemon on",
+			Violation: "from its checkpoint,",
 		},
 		{
 			Fault:     "the checkpoint misses a command that runs once",
@@ -215,7 +214,7 @@ func TestPlanted(t *testing.T) {
 			Violation: "another end",
 		},
 		{Fault: "a task that was cut short counts as good", File: node, Fix: ", Error: interrupted}", Without: "}",
-			Violation: "is complete, but was good on"},
+			First: "2", Violation: "is complete, but was good on"},
 		{
 			Fault:     "a task that was cut short is repeated",
 			File:      node,

@@ -55,27 +55,12 @@ func TestNewMasterRepeatsOnlyTheSiteCheck(t *testing.T) {
 			t.Errorf("the last steps were %v", *steps)
 		}
 		lines := r.ProgressLines()
-		if last := lines[len(lines)-1]; !strings.Contains(last, "in use, but the site does not serve:\nshop:web gives") {
+		if last := lines[len(lines)-1]; !strings.Contains(last, "and the site does not serve:\nshop:web gives") {
 			t.Errorf("the result is %q", last)
 		}
 		s.boot(s.host("n1"))
 		s.run()
 		s.checkIdle()
-	})
-}
-
-// An older daemon drops SiteStep, and must then find that the after command has ended.
-func TestSiteCheckLeavesAfterCommandEnded(t *testing.T) {
-	runScenarios(t, 3, func(s *scenario) {
-		steps := s.recordLastSteps()
-		s.deployApp()
-		s.runUntil(func() bool { return slices.Contains(*steps, CheckSite) })
-		core := s.host("n1").core
-		r := *core.rollouts[shopApp]
-		r.SiteStep = 0
-		if report := core.reportOf(r.AfterNode, shopApp); r.Stage != Finishing || !report.isCurrent(&r) {
-			t.Errorf("the stage is %d, and the report of the after command is %+v", r.Stage, report)
-		}
 	})
 }
 

@@ -13,15 +13,10 @@ import (
 // Serves reports whether the response passes the site check. Unlike IsGood, it accepts status 400.
 func (r PageResponse) Serves() bool { return r.Status != 0 && r.Status < 500 }
 
-// SiteStatus returns the status by which the site check judges a page. first is the status of the first response. final
-// is the status at the end of the redirects, or 0 if they end without a response. The result is final if that is a
-// server error, and first otherwise. A final status 503 is ignored, because an app may redirect to its maintenance
-// page.
-func SiteStatus(first, final int) int {
-	if final >= 500 && final != 503 {
-		return final
-	}
-	return first
+// WithoutRedirects returns the response by which the site check judges a page: the one at the end of its redirects.
+func (r PageResponse) WithoutRedirects() PageResponse {
+	r.Status = r.LastStatus()
+	return r
 }
 
 // PagesBefore holds the one response that each program gave before a command. It omits the programs that had no replica
@@ -32,6 +27,15 @@ type PagesBefore []PageBefore
 type PageBefore struct {
 	Program  process.Namespec `json:"program"`
 	Response PageResponse     `json:"response"`
+	// URL is the address of the page. It is empty if a node with release 0.7 has asked.
+	URL string `json:"url,omitempty"`
+}
+
+// Showed reports whether visitors got a page from the program at the given URL.
+func (pages PagesBefore) Showed(program process.Namespec, url string) bool {
+	return slices.ContainsFunc(pages, func(page PageBefore) bool {
+		return page.Program == program && page.URL == url && page.Response.showsPage()
+	})
 }
 
 // Find returns nil if the program was not asked.
@@ -53,6 +57,7 @@ const (
 	SitePasses                     // The page serves.
 	SiteWarns                      // The page does not serve, but the command succeeds.
 	SiteFails                      // The command fails, and a problem stands until the page serves.
+	SiteLost                       // The command fails, because it has turned the page into status 404.
 )
 
 // SiteEvidence is what the site check knows about the front page of one program.
@@ -65,6 +70,10 @@ type SiteEvidence struct {
 	Final []PageResponse
 	// PassesReadyCheck is true if one of those replicas passes an HTTP ready_check.
 	PassesReadyCheck bool
+	// MustShowPage is true if the command is a deploy, before which the program showed a page at the same URL.
+	MustShowPage bool
+	// AnswersNothing is true if the page gives status 404, and neither another page nor an HTTP check answers.
+	AnswersNothing bool
 	// Problem is the open problem from an earlier site check, or nil.
 	Problem *settings.PageProblem
 }
@@ -92,16 +101,20 @@ func (e SiteEvidence) isAPI() bool { return e.PassesReadyCheck && e.MayBeAPI() }
 func (e SiteEvidence) isInMaintenance() bool {
 	hasOtherStatus := slices.ContainsFunc(e.Final, func(r PageResponse) bool { return r.Status != 503 })
 	hasFailedWith503 := e.Problem != nil && e.Problem.HasStatus503()
-	return e.Before != nil && !e.hasServed() && !hasOtherStatus && !hasFailedWith503
+	mayHaveFailed := e.Before != nil && (!e.Before.Serves() || e.Before.hidesLastStatus())
+	return mayHaveFailed && !hasOtherStatus && !hasFailedWith503
 }
 
-// Judge decides the site check. The page passes if at least one response serves. Otherwise the check fails, with one
-// exception: it only warns if the page did not serve before the command either, and the program is in maintenance mode
-// or is an API without a front page. A new program can be such an API, but cannot have been in maintenance mode.
+// Judge decides the site check. The page passes if at least one response serves, unless a deploy has lost the page.
+// Otherwise the check fails, with one exception: it only warns if the page did not serve before the command either, and
+// the program is in maintenance mode or is an API without a front page. A new program can be such an API, but cannot
+// have been in maintenance mode.
 func (e SiteEvidence) Judge() SiteVerdict {
 	switch {
 	case len(e.Final) == 0:
 		return SiteSkipped
+	case e.MustShowPage && e.AnswersNothing:
+		return SiteLost
 	case slices.ContainsFunc(e.Final, PageResponse.Serves):
 		return SitePasses
 	case e.isInMaintenance(), e.isAPI():

@@ -29,6 +29,7 @@ func TestSiteVerdict(t *testing.T) {
 		"still broken":                   {before: 500, final: []int{500}, want: SiteFails},
 		"broken behind maintenance mode": {before: 503, final: []int{503, 500}, want: SiteFails},
 		"maintenance mode":               {before: 503, final: []int{503, 503}, want: SiteWarns},
+		"redirect whose end 0.7 omits":   {before: 302, final: []int{503}, want: SiteWarns},
 		"API":                            {before: 500, final: []int{500}, isReady: true, want: SiteWarns},
 		"API that hangs":                 {before: noResponse, final: []int{noResponse}, isReady: true, want: SiteWarns},
 		"repeated with 503":              {before: 503, final: []int{503}, hasProblem: true, finding: "/ gives status 503", want: SiteFails},
@@ -64,10 +65,30 @@ func TestMaintenanceEndsNoProblem(t *testing.T) {
 	}
 }
 
-func TestSiteStatus(t *testing.T) {
-	for final, want := range map[int]int{0: 302, 200: 302, 400: 302, 500: 500, 502: 502, 503: 302} {
-		if got := SiteStatus(302, final); got != want {
-			t.Errorf("a redirect to status %d: got %d, want %d", final, got, want)
+func TestLastStatusCounts(t *testing.T) {
+	for final, want := range map[int]bool{0: true, 200: true, 400: true, 500: false, 503: false} {
+		if got := (PageResponse{Status: 302, FinalStatus: final}).WithoutRedirects().Serves(); got != want {
+			t.Errorf("a redirect to status %d serves: got %t", final, got)
+		}
+	}
+}
+
+func TestSiteCheckFindsLostPage(t *testing.T) {
+	const url = "http://shop.test"
+	for name, c := range map[string]struct {
+		before         PageBefore
+		answersNothing bool
+		want           SiteVerdict
+	}{
+		"lost":               {PageBefore{URL: url, Response: PageResponse{Status: 200}}, true, SiteLost},
+		"other pages answer": {PageBefore{URL: url, Response: PageResponse{Status: 200}}, false, SitePasses},
+		"missing before":     {PageBefore{URL: url, Response: PageResponse{Status: 404}}, true, SitePasses},
+		"another URL":        {PageBefore{URL: url + "/old", Response: PageResponse{Status: 200}}, true, SitePasses},
+	} {
+		e := SiteEvidence{Final: []PageResponse{{Status: 404}}, AnswersNothing: c.answersNothing}
+		e.MustShowPage = PagesBefore{c.before}.Showed(c.before.Program, url)
+		if got := e.Judge(); got != c.want {
+			t.Errorf("%s: got verdict %d, want %d", name, got, c.want)
 		}
 	}
 }

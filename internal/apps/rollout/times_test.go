@@ -62,19 +62,3 @@ func TestTimesOmitStepWithNewMaster(t *testing.T) {
 		}
 	})
 }
-
-func TestTimesOmitSoakOfOlderNode(t *testing.T) {
-	c := New(Config{Self: "n1", NewID: func() string { return "id" }}, Saved{})
-	c.updates["n2"] = Update{From: "n2"}
-	for soak, wantsStarts := range map[time.Duration]bool{0: true, time.Second: false} {
-		before := Rollout{Request: Request{Nodes: []string{"n1", "n2"}, Soak: soak}, Phase: Changing, Checked: 1}
-		c.startStopwatch(&before)
-		c.SetTime(c.now.Add(time.Minute))
-		r := before
-		r.Phase = Committing
-		c.measure(&before, &r)
-		if hasStarts := r.Times.Starts > 0; hasStarts != wantsStarts {
-			t.Errorf("with a soak of %v, got %+v", soak, r.Times)
-		}
-	}
-}

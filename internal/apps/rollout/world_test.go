@@ -29,6 +29,8 @@ type world struct {
 	hasBadPages bool
 	// migrationTime prolongs each Migrate task.
 	migrationTime time.Duration
+	// setsMigrate gives each set a prepare_once command.
+	setsMigrate bool
 	// progressDelay is the longest delay of an update that is not urgent.
 	progressDelay time.Duration
 	// isLossless is true if the network loses nothing between nodes that reach each other.
@@ -81,11 +83,9 @@ type host struct {
 	prepared map[string]bool
 	onReady  func()
 
-	// checkpoint is the part of disk that an older daemon reads, and checkpoints counts its writes.
+	// checkpoint is the part of disk that remains if the changes are damaged, and checkpoints counts its writes.
 	checkpoint  Saved
 	checkpoints int
-	// isOld is true if the daemon neither sends nor accepts partial updates.
-	isOld bool
 	// isStandalone is true if the node runs without a cluster.
 	isStandalone bool
 	// isUpgraded makes the next start of the node an in-place upgrade.
@@ -337,7 +337,6 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 		Parallel: parallel,
 		Soak:     w.soak,
 	}
-	o.HasScope = true
 	o.Replicas = w.replicas
 	o.Claims = w.claims
 	w.bad[o.To.Sum] = bad
@@ -355,7 +354,10 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 			o.Replicas = changeWithSpare(o.Nodes[len(w.bad)%len(o.Nodes)])
 		}
 	}
-	if subject.Kind() != Set {
+	if subject.Kind() == Set && w.setsMigrate && len(o.Nodes) > 0 {
+		o.Migrator = o.Nodes[0]
+	}
+	if o.mayMigrate() {
 		o.MigrationTimeout = migrationTimeout
 	}
 	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), w.wallClock(h))

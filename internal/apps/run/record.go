@@ -49,7 +49,7 @@ func describeFailure(err error) runstream.Result {
 	result := runstream.Result{Status: runstream.StatusFailed, Error: err.Error()}
 	switch fault, isFault := errors.AsType[*rpc.Fault](err); {
 	case isFault:
-		result.Error = strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
+		result.Error = fault.Detail()
 	case errors.Is(err, child.ErrNotFound):
 		result.Status = runstream.StatusNotFound
 	case errors.Is(err, child.ErrNotExecutable):

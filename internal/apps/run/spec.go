@@ -44,6 +44,7 @@ func (p *Part) findSpec(ctx context.Context, appName, program string) (*process.
 	}
 	isAdmin := rpc.Permit(ctx, rpc.Admin) == nil
 	if program == "" {
+		app.Environment = slices.Concat(cfg.EnvironmentForApps(), app.Environment)
 		return buildAppSpec(app, programs, isAdmin)
 	}
 	i := slices.IndexFunc(programs, func(t *config.ReplicaTemplate) bool { return t.Program == program })
@@ -77,7 +78,7 @@ func buildAppSpec(app config.App, programs []*config.ReplicaTemplate, isAdmin bo
 		UID:         app.UID,
 		Umask:       -1,
 		Environment: append(slices.Clone(app.Environment), version),
-		App:         process.App{Name: app.Name, Version: app.Version, Folder: app.Folder, UID: app.UID},
+		App:         app.ForProcess(),
 	}
 	spec.EnvFiles = app.EnvFiles
 	var candidates []*process.Spec

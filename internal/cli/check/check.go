@@ -226,9 +226,11 @@ func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 	if err != nil {
 		p.report(slog.LevelError, err.Error())
 	}
-	set, _ := configfiles.LoadRules(cfg.Supvisors, configfiles.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets), read,
-		slog.New(p),
-		configfiles.NoneManaged)
+	paths := configfiles.RulesPaths(cfg.Supvisors.RulesFiles, cfg.Sets)
+	set, _ := configfiles.LoadRules(cfg.Supvisors, paths, read, slog.New(p))
+	if set == nil && len(paths) > 0 {
+		p.report(slog.LevelError, configfiles.RulesNotApplied+": the daemon keeps its last valid rules, if it has any")
+	}
 	options, err := configfiles.ClusterOptions(context.Background(), cfg, set, slog.New(p))
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {

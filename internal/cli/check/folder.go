@@ -13,7 +13,6 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/discovery/render"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
@@ -56,7 +55,6 @@ func (p *checker) checkFolder(dir string, variants []config.Variant) {
 		}
 		if v.App != nil {
 			report(slog.LevelWarn, config.FindDoubtfulExcludes(v.Document, v.App.Name)...)
-			report(slog.LevelInfo, noteShared(v)...)
 		}
 	}
 	if _, err := os.Stat(filepath.Join(dir, config.AppFile)); err != nil {
@@ -82,24 +80,6 @@ func checkOwnTemplates(dir string, templates []config.Template) []config.Problem
 		return invalid.Problems
 	}
 	return nil
-}
-
-// noteShared explains the shared option, unless the app is sticky or limited to one name without a wildcard.
-func noteShared(v config.Variant) []config.Problem {
-	section := "app:" + v.App.Name
-	nodes, isLimited := v.Document.Lookup(section, ini.NodesKey)
-	hasOneNode := isLimited && !strings.ContainsAny(nodes.Text, ", \t\n*?[!")
-	if v.App.Shared == nil || v.App.Sticky == config.StickyAlways || v.App.SticksToFiles() || hasOneNode {
-		return nil
-	}
-	shared, _ := v.Document.Lookup(section, "shared")
-	return []config.Problem{{
-		Pos:     shared.Pos,
-		Section: section,
-		Key:     "shared",
-		Text: "each node has its own copy of these files, and the app can run on several nodes: " +
-			"keep common data in a database or on a network disk, set sticky=true, or name one node in nodes",
-	}}
 }
 
 func (p *checker) checkSetRules(set config.Set, variants []config.Variant) {

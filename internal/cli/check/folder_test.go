@@ -14,7 +14,6 @@ func TestCheckFolder(t *testing.T) {
 		status           int
 	}{
 		{file: file, text: app + web + "port=8000\nservice=web"},
-		{file: file, text: app + "shared=log/\n" + web, want: "each node has its own"},
 		{file: file, text: "[app:shop]\nuser=no-such-user\n" + web, want: "on this machine", status: 1},
 		{file: file, text: app + web + "directory=%(ENV_NO_SUCH_NAME)s", want: "on this machine", status: 1},
 		{file: file, text: app + web + "nodes=db\nstartsecs=x", want: "supvisors.conf:6", status: 2},
@@ -34,17 +33,5 @@ func TestCheckFolder(t *testing.T) {
 		if status != tc.status || !strings.Contains(out.String(), tc.want) {
 			t.Errorf("%q: status %d and %q, want %d and %q", tc.text, status, &out, tc.status, tc.want)
 		}
-	}
-}
-
-func TestStickyAppGetsNoNoteAboutSeveralNodes(t *testing.T) {
-	const text = "[app:shop]\nuser=1234\nshared=log/\nsticky=true\n[program:web]\ncommand=./web\n"
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "supvisors.conf"), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var out strings.Builder
-	if status := Main([]string{dir}, &out, &out); status != 0 || strings.Contains(out.String(), "several nodes") {
-		t.Errorf("got status %d and %q", status, &out)
 	}
 }

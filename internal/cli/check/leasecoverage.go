@@ -22,7 +22,7 @@ func (p *checker) checkLeaseCoverage(cfg *config.Config, set *rules.Set) {
 		return slices.ContainsFunc(g.SpecsToCheck(), needsLease)
 	})
 	if err := cgroup.Check(daemonOrSelf(cfg)); err != nil && hasLeases {
-		p.report(slog.LevelWarn, "programs under QUORUM get no cgroup here, "+
+		p.report(slog.LevelWarn, "exclusive programs get no cgroup here, "+
 			"so a child process that the daemon cannot track can outlive the lease: "+err.Error())
 	}
 }

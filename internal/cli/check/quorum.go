@@ -16,12 +16,12 @@ func (p *checker) checkVoters(cfg *config.Config, options cluster.Config) {
 	hasStereotype := nicks == nil && len(cfg.Supvisors.CoreIdentifiers) > 0
 	if hasStereotype && len(cfg.Supvisors.Instances) == 0 {
 		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
-			"a stereotype can select the voters of QUORUM only if supvisors_list is set. "+
+			"a stereotype can select the voters only if supvisors_list is set. "+
 				"Name three nodes instead.").String())
 	}
 	if nicks == nil && !hasStereotype && !cfg.Supvisors.Identity {
 		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
-			"the partition_policy QUORUM needs voters, which the options join and multicast_group do not define. "+
+			"exclusive programs need voters, which the options join and multicast_group do not define. "+
 				"Name three nodes in core_identifiers.").String())
 	}
 	if text := clusternode.VotersWarning(nicks); text != "" {

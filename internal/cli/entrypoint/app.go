@@ -49,6 +49,9 @@ func runCommand(args []string, stdout, stderr io.Writer) int {
 	if len(args) > 1 && args[1] == fence.WatchdogCommand {
 		return fence.Watchdog(args, stderr)
 	}
+	if len(args) > 1 && args[1] == fence.FailoverCommand {
+		return fence.FailoverWatchdog(args, os.Stdin, stderr)
+	}
 	if len(args) > 1 && args[1] == control.Command {
 		return server.Main(stderr)
 	}

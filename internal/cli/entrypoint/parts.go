@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/parts/authentication"
 	"github.com/supvisors/supvisors/internal/daemon/parts/clustering"
 	"github.com/supvisors/supvisors/internal/daemon/parts/dns"
+	"github.com/supvisors/supvisors/internal/daemon/parts/failover"
 	"github.com/supvisors/supvisors/internal/daemon/parts/leases"
 	"github.com/supvisors/supvisors/internal/daemon/parts/methodtable"
 	"github.com/supvisors/supvisors/internal/daemon/parts/port"
@@ -116,9 +117,12 @@ type nodeParts struct {
 	dataMarks *appdata.Marks
 	members   api.Members
 
-	// cluster, clusterNode and leases are nil for a standalone daemon.
+	// standalone is nil in a cluster.
+	standalone *clustering.StandalonePart
+	// cluster, clusterNode, leasesPart and leases are nil for a standalone daemon.
 	cluster     *clusternode.Cluster
 	clusterNode *clustering.NodePart
+	leasesPart  *leases.Part
 	leases      child.Leases
 	// clusterParts is the zero value for a standalone daemon.
 	clusterParts methodtable.ClusterParts
@@ -136,6 +140,8 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		Actions: store.history.Actions(),
 		Gate:    store.access.Gate(),
 		Joining: store.registration.Joining(),
+
+		ChildRecords: store.state.ChildRecords(),
 	})
 	if err := w.opener.Open(plan); err != nil {
 		return nil, err
@@ -162,9 +168,8 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		return nil, err
 	}
 
-	var leasesPart *leases.Part
 	if node.cluster != nil {
-		leasesPart = leases.NewPart(leases.Deps{
+		node.leasesPart = leases.NewPart(leases.Deps{
 			Env:      w.env,
 			Hooks:    w.hooks,
 			State:    store.folder,
@@ -172,10 +177,10 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 			Cluster:  node.cluster,
 			Identity: identity.Certificates(),
 		})
-		if err := w.opener.Open(leasesPart); err != nil {
+		if err := w.opener.Open(node.leasesPart); err != nil {
 			return nil, err
 		}
-		node.leases = leasesPart
+		node.leases = node.leasesPart
 	}
 
 	node.dataMarks = appdata.LoadMarks(w.env, store.folder, node.name)
@@ -193,6 +198,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		RemoteStates: plan.RemoteStates(),
 		Replicas:     plan.Replicas(),
 		AppSecrets:   plan.AppSecrets,
+		AwaitSecrets: plan.AwaitSecrets,
 		ChildRecords: store.state.ChildRecords(),
 		Leftovers:    store.state.Leftovers(),
 		IsExclusive:  store.state.IsExclusive(),
@@ -205,14 +211,14 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 
 	if node.cluster == nil {
 		clustering.RejectPeers(w.hooks)
-		standalone := clustering.NewStandalone(plan, node.manager.Supervisor())
-		if err := w.opener.Open(standalone); err != nil {
+		node.standalone = clustering.NewStandalone(plan, node.manager.Supervisor())
+		if err := w.opener.Open(node.standalone); err != nil {
 			return nil, err
 		}
-		node.scheduler = standalone.Scheduler()
+		node.scheduler = node.standalone.Scheduler()
 		return node, nil
 	}
-	leasesPart.Connect(node.manager.Supervisor(), node.manager.Children())
+	node.leasesPart.Connect(node.manager.Supervisor(), node.manager.Children())
 	node.clusterNode = clustering.NewNode(plan, clustering.NodeDeps{
 		Supervisor: node.manager.Supervisor(),
 		Loader:     node.loader,
@@ -221,9 +227,19 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 	if err := w.opener.Open(node.clusterNode); err != nil {
 		return nil, err
 	}
+	failoverPart := failover.NewPart(failover.Deps{
+		Env:          w.env,
+		Cluster:      node.cluster,
+		Supervisor:   node.manager.Supervisor(),
+		Children:     node.manager.Children(),
+		ChildRecords: store.state.ChildRecords(),
+	})
+	if err := w.opener.Open(failoverPart); err != nil {
+		return nil, err
+	}
 	node.scheduler = node.cluster.Node
 	node.clusterParts = methodtable.ClusterParts{
-		Owners:        leasesPart,
+		Owners:        node.leasesPart,
 		Membership:    node.clusterNode.Place(),
 		CheckRestarts: node.clusterNode.CheckRestarts,
 	}
@@ -304,8 +320,11 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	ingressPart.Connect(rollouts)
 	data.Connect(rollouts)
 	commands.Connect(rollouts.ObserveRun)
+	mayAutostart := rollouts.CaughtUp()
 	if node.cluster != nil {
 		node.clusterNode.DelayStarts(rollouts.CaughtUp())
+		node.leasesPart.ConnectSets(rollouts)
+		mayAutostart = node.clusterNode.AutostartGate()
 	}
 
 	problemList := problems.NewPart(problems.Deps{
@@ -451,7 +470,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
 		Topology:   clusternode.NewTopology(node.cluster),
-		CaughtUp:   rollouts.CaughtUp(),
+		CaughtUp:   mayAutostart,
 		CheckLoops: methodTable.CheckLoops,
 	})
 	server := port.NewServer(node.ports, node.cluster, node.manager.Supervisor())
@@ -459,7 +478,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		return err
 	}
 	if node.cluster == nil {
-		return nil
+		return w.opener.Open(node.standalone.Yielder())
 	}
 	// The membership opens last, because only its Run method can stop what its Open method starts.
 	return w.opener.Open(clustering.NewMembership(node.clusterNode))
@@ -495,6 +514,7 @@ func (w wiring) openClientAPIs(
 		Hooks:      w.hooks,
 		Table:      methodTable.Table(),
 		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
 		Supervisor: node.manager.Supervisor(),
 	})
 	if err := w.opener.Open(legacyPages); err != nil {
@@ -512,7 +532,12 @@ func (w wiring) openClientAPIs(
 		ProblemList: problemList,
 		Rollouts:    rollouts,
 		Versions:    rollouts,
-		Theme:       dashboard.Theme{Name: name, Icon: icon, Styles: styles},
+		Logs: api.LogAccess{
+			Supervisor: node.manager.Supervisor(),
+			Catalog:    store.history.Catalog(),
+			Marks:      store.history.Marks(),
+		},
+		Theme: dashboard.Theme{Name: name, Icon: icon, Styles: styles},
 	})
 	if err := w.opener.Open(dashboardPart); err != nil {
 		return err

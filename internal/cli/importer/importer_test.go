@@ -72,7 +72,7 @@ func TestEncodings(t *testing.T) {
 		"a.json":    "{\"apps\": [\n{\"script\": \"é.js\"}]}\n",
 		"a.conf":    "[program:a]\ncommand=é\n",
 	} {
-		little, big := "\xff\xfe", ""
+		little, big := "\xff\xfe", "\xfe\xff"
 		for _, unit := range utf16.Encode([]rune(text)) {
 			little += string([]byte{byte(unit), byte(unit >> 8)})
 			big += string([]byte{byte(unit >> 8), byte(unit)})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/disk"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // includedName is the name, without its extension, of the file that is written into an included folder.
@@ -29,11 +30,13 @@ type edit struct {
 // newEdit returns the change that adds the settings.
 func newEdit(cfg *config.Config, settings []setting) (*edit, error) {
 	e := &edit{path: chooseFile(cfg), settings: settings}
-	text, err := os.ReadFile(e.path)
+	data, err := os.ReadFile(e.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	e.text = []byte(appendLines(string(text), e.lines()))
+	// The new lines are in UTF-8, so the rest must be too. Loading the configuration has checked the file.
+	text, _ := textfile.Decode(e.path, string(data))
+	e.text = []byte(appendLines(text, e.lines()))
 	return e, nil
 }
 

@@ -60,6 +60,8 @@ func TestEdit(t *testing.T) {
 			main: daemon + "[program:db]\ncommand=db\nnodes=n1\n[program:web]\ncommand=web\ndepends_on=db\n"},
 		{name: "section for other nodes", main: daemon + "[program:web]\ncommand=web\nnodes=!n1\n", appended: "\n" + all},
 		{name: "users", main: daemon + port + "[user:ann]\npassword=x\n", appended: "\n" + name + cluster},
+		{name: "port that is open on purpose", main: daemon + port + "tokens_only=false\n" + cluster,
+			appended: "\n" + strings.TrimSuffix(name, "\n")},
 		{name: "own values", main: daemon + port + "username=a\npassword=b\n[supervisord]\nidentifier=n1\nfleet=false\n" +
 			"[rpcinterface:supvisors]\nsupervisor.rpcinterface_factory=x\nsynchro_options=TIMEOUT\n",
 			appended: "\n[rpcinterface:supvisors]\ncluster_identity = true\n"},
@@ -126,5 +128,24 @@ func TestParse(t *testing.T) {
 		if err := (&command{}).parse(subcommand.Cluster, bad); err == nil {
 			t.Errorf("%q is right", bad)
 		}
+	}
+}
+
+func TestEditConvertsUTF16(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "supervisord.conf")
+	wide := "\xff\xfe" + strings.Join(strings.Split(daemon, ""), "\x00") + "\x00"
+	if err := os.WriteFile(path, []byte(wide), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cfg, err := config.Load(path, config.Flags{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := newEdit(cfg, []setting{{section: "a", key: "x", value: "1"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := daemon + "\n[a]\nx = 1\n"; string(e.text) != want {
+		t.Errorf("got %q, want %q", e.text, want)
 	}
 }

@@ -1,11 +1,13 @@
 package join
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
@@ -160,6 +162,32 @@ func (h *host) hasStateFile(name string) bool {
 }
 
 func (h *host) statePath(name string) string { return filepath.Join(h.stateDir, name) }
+
+// readShared returns the shared cluster state that is in the state folder. A missing or damaged file lists no node.
+func (h *host) readShared() (shared certs.Shared) {
+	if data, err := os.ReadFile(h.statePath(certs.SharedFile)); err == nil {
+		_ = json.Unmarshal(data, &shared)
+	}
+	return shared
+}
+
+// hasJoined reports whether this host is listed as a node that has joined its cluster, as opposed to the first node.
+func (h *host) hasJoined() bool {
+	shared := h.readShared()
+	return slices.ContainsFunc(shared.Find(h.cfg.Supervisord.Identifier), func(key string) bool {
+		return shared.Nodes[key].Joined != 0
+	})
+}
+
+// copyStateAhead copies the state to the folder that the daemon will use, because the user may restart the daemon with a
+// reboot.
+func (h *host) copyStateAhead() error {
+	folder := statedir.Locate(h.next)
+	if err := folder.CopyAhead(h.uid, h.gid); err != nil {
+		return fmt.Errorf("cannot copy the state from %s to %s: %w", h.stateDir, folder.Dir, err)
+	}
+	return nil
+}
 
 func (h *host) isPending(attempt string) bool {
 	data, err := os.ReadFile(h.statePath(pendingFile))

@@ -45,7 +45,8 @@ func (h *host) checkRename() error {
 		before[0], after[0], strings.Join(lost, "\n"))
 }
 
-// localDataWarnings returns a warning for each app with local data that other nodes could run.
+// localDataWarnings returns a warning for each app with local data that other nodes could run. That is possible only for
+// a stored version that does not follow the rules for declared data.
 func (h *host) localDataWarnings() (warnings []string) {
 	if len(h.next.Apps) == 0 {
 		return nil
@@ -61,7 +62,7 @@ func (h *host) localDataWarnings() (warnings []string) {
 				applies := o.Section == "app:"+app.Name || config.ProgramOf(o.Section) == t.Program
 				return o.App() == app.Name && applies && !slices.ContainsFunc(o.Nodes, isOther)
 			})
-			if risk := doctor.LocalDataRisk(app, t); risk != "" && !isPinned && app.Sticky != config.StickyAlways {
+			if risk := describeLocalData(app, t); risk != "" && !isPinned {
 				warnings = append(warnings, fmt.Sprintf("%s: if the app needs one copy, set sticky=true and deploy it; "+
 					"to keep its code off the other nodes too, set nodes=%s in [app:%s]", risk, strings.Join(own, ","), app.Name))
 				break
@@ -69,4 +70,18 @@ func (h *host) localDataWarnings() (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// describeLocalData explains what a program of an app loses on another node. It returns "" if the program has no local
+// data, or if the app is sticky as soon as it has any.
+func describeLocalData(app config.App, program *config.ReplicaTemplate) string {
+	option, paths := "shared", app.Shared
+	if len(paths) == 0 {
+		option, paths = "state_directory", program.First.Protection.State
+	}
+	if len(paths) == 0 || app.FollowsDataRules || app.Sticky == config.StickyAlways || app.SticksToFiles() {
+		return ""
+	}
+	return fmt.Sprintf("each node has its own data in %s (%s), and a replica that moves leaves it behind",
+		option, strings.Join(paths, ", "))
 }

@@ -2,12 +2,9 @@ package join
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -54,11 +51,7 @@ func (h *host) adviseOnPort() string {
 
 // enrolledAddress returns the address that the cluster has recorded for this node, or else the node's identifier.
 func (h *host) enrolledAddress() string {
-	var shared certs.Shared
-	if data, err := os.ReadFile(h.statePath(certs.SharedFile)); err == nil {
-		_ = json.Unmarshal(data, &shared) // A damaged file lists no node.
-	}
-	for _, member := range shared.Nodes {
+	for _, member := range h.readShared().Nodes {
 		if member.Identifier == h.newcomer.Identifier && member.Address != "" {
 			return member.Address
 		}

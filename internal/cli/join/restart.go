@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/lib/build"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -119,12 +120,24 @@ func (h *host) checkRestart() error {
 	if err != nil {
 		return fmt.Errorf("cannot reach the daemon: %w. Leave --restart out, and restart the daemon yourself", err)
 	}
-	// A reload keeps the daemon's binary, and an earlier release would ignore tokens_only.
+	// A reload keeps the daemon's binary, and another build may not understand the files that this command writes.
 	if running.Version != build.Version || running.Commit != build.Commit() {
 		return errors.New("the daemon runs a different build than this command: run supervisorctl upgrade first, " +
 			"or leave --restart out")
 	}
 	return h.checkLoginSurvives()
+}
+
+// checkDaemonRelease returns an error if the running daemon is too old to become a node. A reload keeps its binary.
+func (h *host) checkDaemonRelease() error {
+	var running struct {
+		Version string `xmlrpc:"version"`
+	}
+	// A daemon that does not run starts with the installed binary.
+	if err := call(context.Background(), h.cfg, "ops.info", &running); err == nil && build.IsTooOld(running.Version) {
+		return errors.New(build.Refusal("the daemon", running.Version) + ": stop it, and run this command again")
+	}
+	return nil
 }
 
 // isDaemonDown reports whether a call has failed with callErr because no daemon runs.
@@ -204,7 +217,8 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
 	if len(nodes) < minNodes {
 		return fmt.Errorf("the cluster members cannot reach this node, or it cannot reach them. %s. "+
-			"If this node was removed, run supervisorctl undrain %s here", h.adviseOnPort(), h.newcomer.Nick)
+			"If this node was removed, run supervisorctl undrain %s here", h.adviseOnPort(),
+			shellword.Quote(h.newcomer.Nick))
 	}
 	if minNodes > 1 {
 		if err := h.checkReached(ctx); err != nil {

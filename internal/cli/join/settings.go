@@ -89,6 +89,13 @@ func (c *command) missingSettings(cfg *config.Config, hasCertificate bool) ([]se
 	if isNew && !c.noFleet {
 		add(daemonSection, "fleet", "true")
 	}
+	stateDir, err := statedir.Lasting(cfg)
+	if err != nil {
+		return nil, err
+	}
+	if stateDir != "" {
+		add(daemonSection, "state_dir", stateDir)
+	}
 	if len(cfg.Inet) == 0 {
 		add(portSection, "port", cmp.Or(c.port, defaultPort))
 		add(portSection, "tokens_only", "true")
@@ -96,7 +103,9 @@ func (c *command) missingSettings(cfg *config.Config, hasCertificate bool) ([]se
 		add(cfg.Inet[0].Section, "port", cmp.Or(c.port, defaultPort))
 	}
 	hasUsers := cfg.HasUsersAt(nick)
-	if !hasUsers {
+	// The node asks for a login without these lines too, but they keep its ports closed if it goes back to the previous
+	// release. On a host that has cluster_identity already, the open ports are those that the user wants open.
+	if !hasUsers && !hasIdentity(cfg) {
 		for _, port := range cfg.PortsWithoutLogin() {
 			if isSet(cfg, port.Section, "tokens_only") {
 				return nil, conflictError(cfg, port.Section, "tokens_only", "leaves the port without a login")
@@ -122,6 +131,8 @@ func (s setting) explain() string {
 	case "fleet":
 		return "fleet=true allows deploy and apply, with which an admin of any node can run any command on this host. " +
 			"--no-fleet leaves it out."
+	case "state_dir":
+		return "state_dir moves the node's state out of a temporary folder, so that it survives a reboot."
 	case "tokens_only":
 		return "tokens_only=true makes [" + s.section + "] ask every client for a login, also on this host."
 	case "file":

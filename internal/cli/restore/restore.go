@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/lib/cmdline"
 	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/state/backup"
 )
 
@@ -57,7 +58,7 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 	path, err := config.Find(flags)
 	if err != nil {
 		return fmt.Errorf("%w\nThe backup has the configuration files of its node. Extract them with: "+
-			"tar xzf %s config", err, name)
+			"tar xzf %s config", err, shellword.Quote(name))
 	}
 	cfg, err := configfiles.Load(config.LoadPartly, path, flags)
 	if err != nil {

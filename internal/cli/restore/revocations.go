@@ -38,13 +38,15 @@ func (r *revocations) reportf(format string, args ...any) {
 
 // carryOver applies the later revocations to the backup, which has been extracted into the folder staged.
 func (r *revocations) carryOver(staged string) error {
-	steps := []func(staged string) error{r.keepNewerAuthority, r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens}
+	steps := []func(staged string) error{
+		r.keepNewerAuthority, r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens, r.keepAPIKeysReplaced,
+	}
 	for _, step := range steps {
 		if err := step(staged); err != nil {
 			return fmt.Errorf("cannot preserve the revocations made after the backup: %w", err)
 		}
 	}
-	r.reportRevivedKeys(staged)
+	r.reportRevivedSigningKeys(staged)
 	return nil
 }
 
@@ -163,12 +165,39 @@ func (r *revocations) dropUsedJoinTokens(staged string) error {
 	return store(staged, joinTokensFile, restored)
 }
 
-// reportRevivedKeys warns about API keys and signing keys that the backup brings back. Revoking such a key
-// leaves no record that could be carried over.
-func (r *revocations) reportRevivedKeys(staged string) {
-	if _, err := os.Stat(filepath.Join(staged, apiKeysFile)); err == nil && !r.isUnchanged(staged, apiKeysFile) {
-		r.reportf("warning: the device and agent APIs have the keys of the backup again: replace any that have leaked")
+// apiKeys is the content of apiKeysFile. Each key derives from Secret, and from how often that key was replaced.
+type apiKeys struct {
+	Secret      string         `json:"secret"`
+	Generations map[string]int `json:"generations"`
+}
+
+// keepAPIKeysReplaced keeps the later generation of each API key. A state with another secret is unrelated to the
+// backup, as after the first start on a new host, so its keys are not those that the clients have.
+func (r *revocations) keepAPIKeysReplaced(staged string) error {
+	restored, ok := load[apiKeys](staged, apiKeysFile)
+	if !ok {
+		return nil
 	}
+	replaced, _ := load[apiKeys](r.replaced, apiKeysFile)
+	if replaced.Secret != restored.Secret {
+		r.reportf("warning: the device and agent APIs have the keys of the backup again: replace any that have leaked")
+		return nil
+	}
+	latest := map[string]int{}
+	maps.Copy(latest, restored.Generations)
+	for scope, generation := range replaced.Generations {
+		latest[scope] = max(latest[scope], generation)
+	}
+	if maps.Equal(latest, restored.Generations) {
+		return nil
+	}
+	r.reportf("the API keys that were replaced after the backup stay invalid")
+	return store(staged, apiKeysFile, apiKeys{Secret: restored.Secret, Generations: latest})
+}
+
+// reportRevivedSigningKeys warns about the signing keys that the backup brings back. A removed key leaves no record,
+// so it looks like a lost one, without which the node would refuse its configuration.
+func (r *revocations) reportRevivedSigningKeys(staged string) {
 	// The error is ignored, because most nodes have no trust store.
 	entries, _ := os.ReadDir(filepath.Join(staged, trustFolder))
 	for _, entry := range entries {

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/access/auth"
+	"github.com/supvisors/supvisors/internal/access/auth/key"
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 )
 
@@ -112,5 +114,61 @@ func TestUsedJoinTokenStaysUsed(t *testing.T) {
 		map[string]any{joinTokensFile: joinTokenList{Tokens: certs.Tokens{"unused": grant}}})
 	if got, _ := load[joinTokenList](dir, joinTokensFile); len(got.Tokens) != 1 || got.Tokens["unused"].Uses != 1 {
 		t.Errorf("got %v, want only the unused token", got.Tokens)
+	}
+}
+
+// keyFolder is a state folder as the package key needs it.
+type keyFolder string
+
+func (f keyFolder) Save(name string, from any) error { return store(string(f), name, from) }
+
+func (f keyFolder) Load(name string, into any) error {
+	data, err := os.ReadFile(filepath.Join(string(f), name))
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(data, into)
+}
+
+func TestReplacedAPIKeysStayInvalid(t *testing.T) {
+	open := func(dir string) *key.Keys {
+		keys, err := key.Open(keyFolder(dir), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return keys
+	}
+	saved := func(dir string) map[string]any {
+		content, _ := load[apiKeys](dir, apiKeysFile)
+		return map[string]any{apiKeysFile: content}
+	}
+	node, newHost := t.TempDir(), t.TempDir()
+	open(newHost)
+	first, before := open(node).Key(key.Global), saved(node)
+	second, err := open(node).Regenerate(key.Global)
+	if err != nil {
+		t.Fatal(err)
+	}
+	after := saved(node)
+
+	const warning = "have the keys of the backup again"
+	for _, tt := range []struct {
+		name             string
+		backup, replaced map[string]any
+		want             string
+		warns            bool
+	}{
+		{"replaced after the backup", before, after, second, false},
+		{"older state", after, before, second, false},
+		{"new host", before, saved(newHost), first, true},
+		{"empty host", before, nil, first, true},
+	} {
+		dir, report := restoreOver(t, tt.backup, tt.replaced)
+		if got := open(dir).Key(key.Global); got != tt.want {
+			t.Errorf("%s: got the key %s, want %s", tt.name, got, tt.want)
+		}
+		if strings.Contains(report, warning) != tt.warns {
+			t.Errorf("%s: got the report %q, want the warning: %v", tt.name, report, tt.warns)
+		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 type budgetLab struct {
 	*replicaLab
 	web *programModel
+	// isUnattended applies to all batches.
+	isUnattended bool
 }
 
 func newBudgetLab(t *testing.T, o process.ReplicaOptions) *budgetLab {
@@ -27,7 +29,7 @@ func newBudgetLab(t *testing.T, o process.ReplicaOptions) *budgetLab {
 // claim makes a node ask for a batch of all its replicas.
 func (l *budgetLab) claim(nick string, isAfterFailure bool) {
 	n := l.w.Node(nick)
-	wish := cluster.LocalBatchWanted{ID: 1, IsAfterFailure: isAfterFailure}
+	wish := cluster.LocalBatchWanted{ID: 1, IsAfterFailure: isAfterFailure, IsUnattended: l.isUnattended}
 	for _, ch := range n.copiesOf(l.web.name) {
 		wish.Replicas = append(wish.Replicas, ch.info.Namespec())
 	}
@@ -64,6 +66,7 @@ func TestBudgetChoosesBatches(t *testing.T) {
 		plan            cluster.ReplicaPlan
 		down, unhealthy []int
 		isAfterFailure  bool
+		isUnattended    bool
 		// want holds the answers for n1, n2 and n3, which ask in this order.
 		want []string
 	}{
@@ -80,6 +83,15 @@ func TestBudgetChoosesBatches(t *testing.T) {
 		"all unhealthy":   {options: options{Count: 2}, unhealthy: []int{0, 1}, want: []string{"[web_0]", usedUp}},
 		"last healthy":    {options: options{Count: 2}, unhealthy: []int{1}, want: []string{last, "[web_1]"}},
 		"after a failure": {options: options{Count: 6}, isAfterFailure: true, want: []string{"replacement has failed"}},
+		"unattended":      {options: options{Count: 3}, isUnattended: true, want: []string{"[web_0]", usedUp}},
+		"unattended, one broken": {
+			options: options{Count: 3}, isUnattended: true, unhealthy: []int{1},
+			want: []string{"keeps running", "[web_1]"},
+		},
+		"unattended, room left": {
+			options: options{Count: 6, MaxUnavailable: 2}, isUnattended: true, down: []int{1},
+			want: []string{"[web_0]"},
+		},
 		"parallel": {
 			options: options{Count: 6}, plan: cluster.ReplicaPlan{Parallel: 2},
 			want: []string{"[web_0]", "[web_1]", usedUp},
@@ -92,6 +104,7 @@ func TestBudgetChoosesBatches(t *testing.T) {
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			l := newBudgetLab(t, tt.options)
+			l.isUnattended = tt.isUnattended
 			tt.plan.Program = l.web.name
 			tt.plan.Options = tt.options
 			for _, n := range l.w.nodes {

@@ -305,8 +305,11 @@ func (n *Node) checkStartOrder(v *cluster.View, app *cluster.ApplicationView, ow
 // checkStopOrder checks that a cluster shutdown stops applications and their processes in descending order of
 // stop_sequence. A process that was still starting when the shutdown began, started later or is unreachable is
 // exempt, because it ends with its node. A process that has already exited is also exempt, even if n does not
-// know that yet.
+// know that yet. A process with depends_on may stop earlier, together with a dependency.
 func (n *Node) checkStopOrder(v *cluster.View, app *cluster.ApplicationView, own *cluster.ProcessView) {
+	if slices.ContainsFunc(own.Infos, func(at cluster.ProcessAt) bool { return at.Info.DependsOn != "" }) {
+		return
+	}
 	for _, other := range v.Applications {
 		for _, p := range other.Processes {
 			up := p.Reason == "" && slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
@@ -501,6 +504,7 @@ func (w *World) checkViewsMatchReality() error {
 				reported := *info
 				reported.HasCrashed = ch.info.HasCrashed
 				reported.Change = ch.info.Change
+				reported.Stamp = ch.info.Stamp
 				reported.Replica = cluster.ReplicaStatus{Replica: info.Replica.Replica} // The core adds the rest.
 				if reported != ch.info {
 					return fmt.Errorf("%s believes %+v of %s, which is %+v", a.id.Nick, reported, b.id.Nick, ch.info)

@@ -27,7 +27,7 @@ func (n *Node) execute(o cluster.Order, from *Node) error {
 		return nil
 	}
 	if o.Action == cluster.StopProcess {
-		return n.stop(ch, originOf(o))
+		return n.stop(ch, originOf(o), o.DueDependents()...)
 	}
 	n.checkRolloutStart(o, from)
 	if n.isShuttingDown {
@@ -99,7 +99,8 @@ func (n *Node) spawnChild(ch *child) {
 	})
 }
 
-func (n *Node) stop(ch *child, origin cluster.Origin) error {
+// stop stops a child. due lists the dependents that stop together with it.
+func (n *Node) stop(ch *child, origin cluster.Origin, due ...dependency.Run) error {
 	// The stop cancels the pending restart.
 	if ch.info.WillRestart {
 		ch.info.WillRestart = false
@@ -116,8 +117,7 @@ func (n *Node) stop(ch *child, origin cluster.Origin) error {
 		n.setState(ch, process.Stopped)
 		return nil
 	}
-	n.setState(ch, process.Stopping)
-	n.afterForChild(ch, ch.prog.StopDuration+time.Millisecond, func() { n.setState(ch, process.Stopped) })
+	n.stopAfterDependents(ch, due)
 	return nil
 }
 
@@ -250,6 +250,8 @@ func (n *Node) setState(ch *child, s process.State) {
 	}
 	if s != process.Starting {
 		ch.waitFor(dependency.Missing{})
+		ch.isHeld = ch.isHeld && s == process.Stopping
+		ch.info.WaitsForOthers = ch.isHeld
 	}
 	now, mono := n.wall(), n.mono()
 	ch.info.State = s

@@ -20,7 +20,7 @@ const stickyApp = "notes"
 //   - An acknowledged write is in the live data or set aside. Without a restore, the app always has it.
 //   - No node starts the app on data that it knows to be outdated.
 //   - The app runs on at most one node, unless a restore has met a fault.
-//   - If the data node returns with an older disk, the app runs, and each write that was copied stays in a copy.
+//   - If the data node returns with a disk that is older than a copy, the app waits until the user accepts that data.
 type Data struct {
 	Story *storytest.Choices
 	Quiet bool
@@ -34,6 +34,8 @@ type dataStory struct {
 	writes                 int
 	snapshot               []int
 	hasRestored, hasFaults bool
+	// hasNewerCopy is true while the live data is older than a copy.
+	hasNewerCopy bool
 	// fault strikes when the nodes have passed pointsLeft further steps.
 	fault      func()
 	pointsLeft int
@@ -154,6 +156,8 @@ func (s *dataStory) checkStart(n *Node, _ *child) {
 	switch {
 	case !h.hasCurrentData() && s.w.now-h.outdatedAt > orderTransit:
 		s.w.violate("%s starts the app on outdated data: %+v", h.label, h.mark)
+	case s.hasNewerCopy:
+		s.w.violate("%s starts the app on data that is older than a copy", h.label)
 	case !s.hasRestored && len(h.live) != s.writes:
 		s.w.violate("an acknowledged write is lost: %s starts with %d of %d", h.label, len(h.live), s.writes)
 	}

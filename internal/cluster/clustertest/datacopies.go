@@ -21,38 +21,43 @@ type copyStory struct {
 	counter sticky.Counter
 	// newest has the last copy on each node.
 	newest map[*dataHost]dataState
-	// ahead has the writes of the copies that are kept because the data was behind them.
-	ahead []int
 }
 
 func (s *dataStory) playOlderDisk() error {
-	c := &copyStory{dataStory: s, counter: sticky.Counter{}, newest: map[*dataHost]dataState{}}
+	c := &copyStory{dataStory: s, newest: map[*dataHost]dataState{}}
 	c.source = s.hosts[slices.IndexFunc(s.hosts, (*dataHost).hasCurrentData)]
+	c.setCounter(sticky.Counter{})
 	c.sendCopies()
 	image := dataState{writes: slices.Clone(c.source.live), counter: c.counter}
 	c.sendCopies()
-	if len(c.ahead) > 0 {
-		return fmt.Errorf("a copy counts as newer than the data, although %s has kept its disk", c.source.label)
+	if !c.source.runsApp() {
+		return fmt.Errorf("the copies have stopped the app, although %s has kept its disk", c.source.label)
 	}
-	copied := c.listCopiedWrites()
 
 	c.source.cutPower()
 	s.run(minLoss)
-	c.source.live, c.counter = image.writes, image.counter
-	s.hasRestored = true
+	hasNewerCopy := c.publishCopiesAfter(image)
+	c.source.live, c.source.mark.LiveAge = image.writes, sticky.AgeOf(c.source.mark.Live, image.counter)
+	s.hasRestored, s.hasNewerCopy = true, hasNewerCopy
 	c.source.boot()
 	s.run(time.Minute)
-	c.sendCopies()
+	if hasNewerCopy {
+		s.hasNewerCopy = false
+		accepted := c.source.nextClaim(c.source)
+		c.source.store(func(m *sticky.Mark) {
+			m.Known, m.Live, m.LiveAge = accepted, accepted, sticky.AgeOf(accepted, sticky.Counter{})
+		})
+		s.run(time.Minute)
+	}
 	if s.w.Violation != "" || !c.source.runsApp() {
 		return fmt.Errorf("the app has not recovered on the older disk of %s: %s", c.source.label, s.w.Violation)
 	}
-	kept := c.listCopiedWrites()
-	for _, write := range copied {
-		if !slices.Contains(kept, write) {
-			return fmt.Errorf("older data has replaced a newer copy: no copy has the write number %d", write)
-		}
-	}
 	return nil
+}
+
+func (c *copyStory) setCounter(counter sticky.Counter) {
+	c.counter = counter
+	c.source.store(func(m *sticky.Mark) { m.LiveAge = sticky.AgeOf(m.Live, counter) })
 }
 
 // sendCopies sends a few copies to random nodes. Some are interrupted just before the receiver commits them.
@@ -63,20 +68,21 @@ func (c *copyStory) sendCopies() {
 		if to == c.source {
 			continue
 		}
-		if last := c.newest[to]; c.counter.IsBehind(last.counter) {
-			c.ahead = append(c.ahead, last.writes...)
-		}
-		c.counter = c.counter.Raise(to.label)
+		c.setCounter(c.counter.Raise(to.label))
 		if !c.choices.OneIn("interrupts the copy", 4) {
 			c.newest[to] = dataState{writes: slices.Clone(c.source.live), counter: c.counter}
 		}
 	}
 }
 
-func (c *copyStory) listCopiedWrites() []int {
-	writes := slices.Clone(c.ahead)
+// publishCopiesAfter lets the nodes publish the ages of their copies, as they do when the data node is lost. It reports
+// whether any copy was made after the image.
+func (c *copyStory) publishCopiesAfter(image dataState) (isNewer bool) {
 	for _, h := range c.hosts {
-		writes = append(writes, c.newest[h].writes...)
+		if kept, hasCopy := c.newest[h]; hasCopy {
+			h.store(func(m *sticky.Mark) { m.CopyAge = sticky.AgeOf(m.Known, kept.counter) })
+			isNewer = isNewer || kept.counter[h.label] > image.counter[h.label]
+		}
 	}
-	return writes
+	return isNewer
 }

@@ -219,6 +219,9 @@ func (w *World) checkDesiredState() error {
 			continue
 		}
 		v := a.core.View()
+		if err := checkBooks(v); err != nil {
+			return fmt.Errorf("%s: %w", a.label, err)
+		}
 		for _, m := range v.Missing() {
 			if m.Repairing && v.Process(m.Process).State.IsStopped() && m.Kind != cluster.MissingBlocked {
 				return fmt.Errorf("%s is at rest and claims to repair %s: %s", a.label, m.Process, m.Reason)

@@ -27,18 +27,29 @@ func (n *Node) Update(group string, away time.Duration) { n.update(group, away, 
 
 // UpdateAsClient is like Update, but begins with a user's stop of the group, as Supervisor's own client does.
 func (n *Node) UpdateAsClient(group string, away time.Duration) {
-	n.step(cluster.LocalGroupStop{Group: group})
+	n.announceGroupStop(group)
 	n.update(group, away, cluster.OriginUser)
 }
 
 // StopGroup stops the children of a group, like "supervisorctl stop group:*" on the node.
 func (n *Node) StopGroup(group string) {
-	n.step(cluster.LocalGroupStop{Group: group})
+	n.announceGroupStop(group)
 	for _, ch := range n.procs {
 		if ch.prog.Group == group {
 			n.stop(ch, cluster.OriginUser)
 		}
 	}
+}
+
+func (n *Node) announceGroupStop(group string) {
+	var stop cluster.LocalStop
+	for _, ch := range n.procs {
+		if ch.prog.Group == group && !ch.isRemoved {
+			stop.Names = append(stop.Names, ch.info.Namespec())
+		}
+	}
+	n.step(cluster.LocalGroupStop{Group: group})
+	n.step(stop)
 }
 
 func (n *Node) update(group string, away time.Duration, origin cluster.Origin) {

@@ -265,6 +265,8 @@ func (n *Node) applyEffect(e cluster.Effect) {
 	case cluster.SaveFrozen:
 		n.cfg.Frozen = e.Frozen
 		n.savedFrozen = e.Frozen
+	case cluster.SaveAssignments:
+		n.savedAssignments = e.Assignments
 	case cluster.SaveRecords:
 		n.savedRecords = e.Stored
 	case cluster.CheckReplica:
@@ -304,6 +306,8 @@ func (n *Node) sendOrder(o cluster.Order) {
 					Reason:         err.Error(),
 					Lost:           lost,
 					AlreadyStarted: errors.Is(err, process.ErrAlreadyStarted),
+					NotRunning:     errors.Is(err, process.ErrNotRunning),
+					Overtaken:      errors.Is(err, errOvertaken),
 				})
 			}
 		})
@@ -370,7 +374,11 @@ func (n *Node) receiveOrder(o cluster.Order, from *Node, failed func(error, bool
 			}
 			taken = append(taken, e.Order)
 		case cluster.Refuse:
-			failed(errors.New(e.Reason), false)
+			if e.Overtaken {
+				failed(errOvertaken, false)
+			} else {
+				failed(errors.New(e.Reason), false)
+			}
 		default:
 			n.applyEffect(e)
 		}
@@ -392,3 +400,5 @@ func (n *Node) receiveOrder(o cluster.Order, from *Node, failed func(error, bool
 	n.scheduleDependencyCheck()
 	n.armTimer()
 }
+
+var errOvertaken = errors.New("a user has stopped the process since")

@@ -28,12 +28,13 @@ type Node struct {
 	cfg   cluster.Config
 	run   int
 	epoch string
-	// term, savedFrozen, savedRecords, sections and disk model the node's files, so they survive a restart.
-	term         uint64
-	savedFrozen  []cluster.Frozen
-	savedRecords cluster.StoredRecords
-	sections     []*section
-	disk         disk
+	// term, the saved… fields, sections and disk model the node's files, so they survive a restart.
+	term             uint64
+	savedFrozen      []cluster.Frozen
+	savedAssignments []cluster.NodeAssignment
+	savedRecords     cluster.StoredRecords
+	sections         []*section
+	disk             disk
 	// terms counts the election terms that the node has written to disk since termsFrom.
 	terms     int
 	termsFrom time.Duration
@@ -144,6 +145,7 @@ func (n *Node) Start() {
 	cfg.Epoch = n.epoch
 	cfg.Term = n.term
 	cfg.Frozen = n.savedFrozen
+	cfg.Assignments = n.savedAssignments
 	cfg.Records = n.savedRecords
 	cfg.Settings = n.disk.file
 	cfg.Programs = n.readSections()
@@ -187,7 +189,9 @@ func (n *Node) Start() {
 
 // initialInfo returns the ProcessInfo of a process that has never been started.
 func (n *Node) initialInfo(p *Program) cluster.ProcessInfo {
+	n.w.hasDependents = n.w.hasDependents || len(p.DependsOn) > 0
 	return cluster.ProcessInfo{
+		DependsOn:    process.NewNameList(p.DependsOn...),
 		Group:        p.Group,
 		Name:         p.Name,
 		Program:      cmp.Or(p.ProgramName, p.Name),
@@ -255,6 +259,7 @@ func (n *Node) LoseDisk() {
 		n.w.logf(n, "loses its disk")
 		n.term = 0
 		n.savedFrozen = nil
+		n.savedAssignments = nil
 		n.savedRecords = cluster.StoredRecords{}
 	}
 }

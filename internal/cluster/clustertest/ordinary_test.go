@@ -29,6 +29,12 @@ func TestRegressionsOrdinary(t *testing.T) {
 		20270105000954: "an inherited step exits while an earlier process fails over",
 		20270105200365: "the host of web reboots during a restart whose migration fails",
 		20270106002029: "the hosts of web and of the migration reboot during a restart, and the migration fails",
+		20270107000322: "a stop overtakes two restarts on other nodes by 20 ms",
+		20270105000839: "a restart finds no node for the migration, and the host of db returns",
+		20270105204200: "a restart finds no node for the migration, and the drain ends",
+		20270105210416: "web fails over while the migration prepares another host",
+		20270108002601: "a second restart interrupts the migration, and the node of the first is shut down",
+		20270108003726: "the same, before the migration has begun again",
 	} {
 		if _, err := (Ordinary{Seed: seed, Quiet: true}).Run(); err != nil {
 			t.Errorf("%s: %v", about, err)

@@ -18,11 +18,15 @@ type ordinaryStep struct {
 	requests int
 	// isDone is true if the step has succeeded, and no command has asked for it since that run began.
 	isDone bool
+	// hasSucceeded is true once any run has succeeded. isAwaited is true from a command until web starts. A later run is
+	// the cluster's repetition, even if the command has found no node for the step.
+	hasSucceeded, isAwaited bool
 }
 
 func (s *ordinaryStep) noteRequest() {
 	s.requests++
 	s.isDone = false
+	s.isAwaited = true
 }
 
 func (s *ordinaryStep) mayRunOn(n *Node) bool {
@@ -33,7 +37,7 @@ func (s *ordinaryStep) mayRunOn(n *Node) bool {
 // scope HOST, which checkScope covers. It also holds if the cluster repeats a step that is restricted to another node.
 func (s *ordinaryStep) preparesOtherHost(n *Node) bool {
 	isPinnedElsewhere := s.scope == rules.AutoScope && !strings.Contains(s.nodes, ",") && !s.mayRunOn(n)
-	return s.scope == rules.HostScope || (isPinnedElsewhere && s.isDone)
+	return s.scope == rules.HostScope || (isPinnedElsewhere && (s.isDone || s.hasSucceeded && !s.isAwaited))
 }
 
 func (ch *child) hasSucceeded() bool { return ch.info.State == process.Exited && ch.info.Expected }
@@ -48,9 +52,11 @@ func (r *ordinaryRun) checkScope(n *Node, ch *child) {
 		}
 		requests := step.requests
 		n.afterInRun(ordinaryStepTime+10*time.Millisecond, func() {
+			step.hasSucceeded = step.hasSucceeded || ch.hasSucceeded()
 			step.isDone = step.isDone || ch.hasSucceeded() && requests == step.requests
 		})
 	case "web":
+		step.isAwaited = step.isAwaited && len(r.nodesRunning("shop:migrate")) > 0
 		isPrepared := n.find(process.ParseNamespec("shop:migrate")).hasSucceeded()
 		if step.scope == rules.HostScope && step.mayRunOn(n) && !isPrepared {
 			r.violate("web starts on %s, where the step has not succeeded", n.label)

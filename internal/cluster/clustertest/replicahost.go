@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/dependency"
 )
 
 // This file simulates what the process manager and the disk of one node do for replicas.
@@ -125,7 +126,7 @@ func (n *Node) executeReplicaOrder(o cluster.Order) error {
 	default:
 		ch.isLeaving = ch.isLeaving || o.Action == cluster.RemoveReplica
 		n.recordFinalPage(ch, o)
-		n.stopReplica(ch)
+		n.stopReplica(ch, o.DueDependents()...)
 	}
 	return nil
 }
@@ -189,14 +190,14 @@ func (n *Node) planFatalRetry(ch *child) {
 	})
 }
 
-func (n *Node) stopReplica(ch *child) {
+func (n *Node) stopReplica(ch *child, due ...dependency.Run) {
 	ch.shouldRun = false
 	if ch.info.NextRun != 0 || ch.info.WillRetry {
 		ch.info.NextRun = 0
 		ch.info.WillRetry = false
 		n.reportChild(ch)
 	}
-	n.stop(ch, cluster.OriginCluster)
+	n.stop(ch, cluster.OriginCluster, due...)
 	n.removeIfLeaving(ch)
 }
 

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -39,6 +40,47 @@ func TestHostStopIsUndoneAfterReboot(t *testing.T) {
 			}
 			l.wantSuccess(cluster.ControlReplicas{Verb: cluster.VerbStart, Names: names, IsLocal: true, Wait: true})
 			l.wantNodes(send, test.want)
+		})
+	}
+}
+
+func TestStopOfAllEndsWithRun(t *testing.T) {
+	for _, test := range []struct {
+		name                  string
+		barred                []string
+		outlastsRun           bool
+		whileDown, afterwards string
+	}{
+		{name: "the replica avoids a barred node", barred: []string{"n1"}, whileDown: "n3", afterwards: "n1 n3 n3"},
+		{name: "it waits for its own node", barred: []string{"n1", "n3"}, afterwards: "n1 n2 n3"},
+		{name: "restore_state", outlastsRun: true, afterwards: "n1 - n3"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			l := newReplicaLab(t)
+			send := l.add("mail:send", process.ReplicaOptions{Count: 3})
+			l.boot()
+			l.wantSuccess(cluster.ControlReplicas{
+				Verb:        cluster.VerbStop,
+				Names:       []process.Namespec{send.name},
+				IsLocal:     true,
+				IsStopOfAll: true,
+				OutlastsRun: test.outlastsRun,
+				Wait:        true,
+			})
+			for _, nick := range test.barred {
+				l.w.Node(nick).step(cluster.LocalStopOfAll{Holds: true})
+			}
+			l.wait()
+			l.wantNodes(send, "n1 - n3")
+			n := l.w.Node("n2")
+			n.Kill()
+			l.wait()
+			if got := strings.Join(l.w.nodesRunning("mail:send_1"), "+"); got != test.whileDown {
+				t.Errorf("while n2 is down, its replica runs on %q, want %q", got, test.whileDown)
+			}
+			n.Start()
+			l.wait()
+			l.wantNodes(send, test.afterwards)
 		})
 	}
 }

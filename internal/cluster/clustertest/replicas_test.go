@@ -80,10 +80,11 @@ func TestPlantedInReplicas(t *testing.T) {
 			Test:    "TestSimulationReplicas", Violation: "exceeds max_per_node",
 		},
 		{
-			Fault: "a drain moves all replicas at once",
-			File:  "internal/cluster/replica_schedule.go",
-			Fix:   ` || s.budgetFor(l, forMove).checkMove(next).reason != ""`,
-			Test:  "TestSimulationReplicas", Violation: "down at a time|last serving",
+			Fault:   "a drain moves all replicas at once",
+			File:    "internal/cluster/replica_schedule.go",
+			Fix:     `checkMove(next); found.reason != ""`,
+			Without: "checkMove(next); false",
+			Test:    "TestSimulationReplicas", Violation: "down at a time|last serving",
 		},
 		{
 			Fault: "the Master grants the same part of a budget twice",

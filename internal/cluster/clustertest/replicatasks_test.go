@@ -262,7 +262,7 @@ func TestPlantedInTasks(t *testing.T) {
 		Fault:   "a new replica of a manual task runs for an earlier start",
 		File:    "internal/cluster/replica_tasks.go",
 		Fix:     "hasProcess && h.info.Replica.Request < r.request.Clock",
-		Without: "true",
+		Without: "hasProcess || true",
 		Test:    "TestSimulationTasks", Violation: "the task has begun",
 	}, {
 		Fault:   "a run is repeated if its node dies before it reports the spawn",

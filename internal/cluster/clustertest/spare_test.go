@@ -25,12 +25,19 @@ type spareLab struct {
 }
 
 func newSpareLab(t *testing.T, o process.ReplicaOptions) *spareLab {
+	return newSpareLabWithData(t, o, false)
+}
+
+func newSpareLabWithData(t *testing.T, o process.ReplicaOptions, needsSoleAccess bool) *spareLab {
 	choices := new(storytest.Choices).Begin(rand.New(rand.NewPCG(1, 1)))
 	l := &spareLab{}
 	l.replicaLab = &replicaLab{replicaStory: newReplicaStory(replicaConfig(1, 4, simRules(t)), choices), t: t}
 	o.HasDomain = true
 	o.HasAutoPort = true
 	l.send = l.addProgram("mail:send", o, Program{StartSecs: 1, StopDuration: time.Second}, l.w.nodes[1:])
+	for _, n := range l.w.nodes[1:] {
+		n.sections[0].NeedsSoleAccess = needsSoleAccess
+	}
 	l.boot()
 	l.began = l.w.now
 	l.fewest = l.countServing(l.send)
@@ -118,6 +125,7 @@ func TestSpareOfRestartAndDrain(t *testing.T) {
 		name         string
 		options      options
 		isDrain      bool
+		hasData      bool
 		lost         string
 		fewest       int
 		spare, nodes string
@@ -127,12 +135,14 @@ func TestSpareOfRestartAndDrain(t *testing.T) {
 		{name: "restart on a full node", options: options{Count: 1, MaxPerNode: 1}, nodes: "n2"},
 		{name: "restart with sockets", options: options{Count: 1, HasFixedListener: true}, nodes: "n2"},
 		{name: "drain", options: options{Count: 1}, isDrain: true, fewest: 1, spare: "n3", nodes: "n3"},
+		{name: "restart with data", options: options{Count: 1}, hasData: true, nodes: "n2"},
+		{name: "drain with data", options: options{Count: 1}, hasData: true, isDrain: true, nodes: "n3"},
 		{name: "drain of two", options: options{Count: 2}, isDrain: true, fewest: 1, nodes: "n4 n3"},
 		{name: "room for both", options: options{Count: 1, MaxPerNode: 1}, isDrain: true, fewest: 1, spare: "n3", nodes: "n4"},
 		{name: "room for one", options: options{Count: 1, MaxPerNode: 1}, isDrain: true, lost: "n4", nodes: "n3"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := newSpareLab(t, c.options)
+			l := newSpareLabWithData(t, c.options, c.hasData)
 			if c.lost != "" {
 				l.w.Node(c.lost).Kill()
 				l.wantEnd(1)

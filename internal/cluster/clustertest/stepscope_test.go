@@ -47,10 +47,14 @@ func newScopeStory(t *testing.T, text string, namespecs ...string) *scopeStory {
 		if name == "step" {
 			p.StartSecs, p.ExitsAfter = 0, 5*time.Second
 		}
+		if name == "worker" {
+			p.DependsOn = []string{"shop:step(exited)"}
+		}
 		programs = append(programs, p)
 	}
 	core := cluster.Config{Rules: lazyRules(text)(), Strict: true, Conciliation: rules.ConciliationUser}
 	core.Sync[rules.SyncStrict] = true
+	core.SavesStops = slices.Contains(namespecs, "plain:worker")
 	s := &scopeStory{t: t}
 	s.World = New(Config{Seed: 1, Core: core, Nodes: []string{"n1", "n2", "n3", "n4"}, Programs: programs})
 	s.quietTime = quietTime

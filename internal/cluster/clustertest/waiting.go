@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -16,7 +17,11 @@ func (n *Node) missingDependencies(ch *child) (m dependency.Missing) {
 	}
 	v := n.core.View()
 	for _, name := range ch.prog.DependsOn {
-		need := process.Dependency{Name: name}
+		var need process.Dependency
+		need.Name, need.Exited = strings.CutSuffix(name, "(exited)")
+		if v.AddMissingReplicas(&m, need) {
+			continue
+		}
 		known := v.AddMissing(&m, need)
 		for _, own := range n.procs {
 			if own.isRemoved || !need.Matches(own.info.Program, own.info.Namespec()) {
@@ -25,9 +30,9 @@ func (n *Node) missingDependencies(ch *child) (m dependency.Missing) {
 			known = true
 			status := dependency.Status{State: own.info.State, BlockedBy: own.info.BlockedBy}
 			if p := v.Process(own.info.Namespec()); own.info.State.IsStopped() && p != nil {
-				status = p.Status()
+				status = v.DependencyStatus(p)
 			}
-			m.Add(own.info.Namespec().String(), false, status)
+			m.Add(own.info.Namespec().String(), need.Exited, status)
 		}
 		if !known {
 			m.AddUnknown(need)
@@ -53,7 +58,7 @@ func (ch *child) waitFor(missing dependency.Missing) {
 // scheduleDependencyCheck makes the waiting children recheck their dependencies shortly, if the node's view has
 // changed.
 func (n *Node) scheduleDependencyCheck() {
-	waits := func(ch *child) bool { return ch.info.WaitsForOthers }
+	waits := func(ch *child) bool { return ch.info.WaitsForOthers && !ch.isHeld }
 	if n.isCheckScheduled || !slices.ContainsFunc(n.procs, waits) {
 		return
 	}

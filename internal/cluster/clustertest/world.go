@@ -39,7 +39,8 @@ type Program struct {
 	// that the program has no ready_check.
 	ReadyAfter   time.Duration `json:"ready_after,omitzero"`
 	ReadyTimeout time.Duration `json:"ready_timeout,omitzero"`
-	// DependsOn lists the processes, as "group:name", that must be RUNNING before each spawn.
+	// DependsOn lists the processes, as "group:name", that must be RUNNING before each spawn. With the suffix
+	// "(exited)", they must have succeeded.
 	DependsOn []string `json:"depends_on,omitzero"`
 
 	// Every, if not zero, makes the program a periodic job that runs on all nodes at this interval.
@@ -143,6 +144,10 @@ type World struct {
 	spawnTime time.Duration
 	// onSpawn, if not nil, is called before each spawn of a child. It may replace the child's program.
 	onSpawn func(*Node, *child)
+	// onSignal, if not nil, is called when a child gets its stop signal.
+	onSignal func(*child)
+	// hasDependents is true once a process with a dependency exists. Until then, a stop needs no view.
+	hasDependents bool
 	// onStateChange, if not nil, is called after each state change of a child.
 	onStateChange func()
 	// isRestartWatched is true while all stops of replicas belong to a restart.
@@ -175,6 +180,8 @@ type child struct {
 	// isStartOver is true if no start sequence waits for the last start any more, because the process has
 	// reached RUNNING or depends on a process that will not start by itself.
 	isStartOver bool
+	// isHeld is true while the stop of the process waits for its dependents.
+	isHeld bool
 	// checkFailure is the result of a CheckReplica effect, and checkTime is how long the check takes.
 	checkFailure string
 	checkTime    time.Duration

@@ -9,7 +9,7 @@ import (
 // InstalledSince returns the entries of Installed that differ from an earlier summary. isComplete is false if the
 // peers would see any other difference, or if one of the summaries is nil.
 func (s *AppSummary) InstalledSince(old *AppSummary) (changed map[string]Installed, isComplete bool) {
-	if s == nil || old == nil || s.Cluster != old.Cluster || s.KnowsChanges != old.KnowsChanges ||
+	if s == nil || old == nil || s.Cluster != old.Cluster ||
 		!slices.Equal(s.Apps, old.Apps) || !slices.Equal(s.ForeignData, old.ForeignData) ||
 		!reflect.DeepEqual(s.Move, old.Move) {
 		return nil, false

@@ -44,12 +44,12 @@ type AppSummary struct {
 	ForeignData []string `json:"foreign_data,omitempty"`
 	// Installed holds, by app, the last complete version that the node has installed.
 	Installed map[string]Installed `json:"installed,omitempty"`
-	// KnowsChanges is false for an older daemon, which needs the whole summary of a peer whenever it changes.
-	KnowsChanges bool `json:"knows_changes,omitempty"`
 	// Completed and Pending describe, by app, the latest roll-out if the node has taken part in it. They hold the
 	// timestamps of the commands for the version in use and for the version on trial. The peers do not need them.
 	Completed map[string]int64 `json:"-"`
 	Pending   map[string]int64 `json:"-"`
+
+	release07Summary
 }
 
 // Installed identifies a version of an app. Its number does not, because both sides of a partition may assign it.
@@ -57,7 +57,7 @@ type Installed struct {
 	// Sum is the hash of the version's content.
 	Sum string `json:"sum"`
 	// Clock is the timestamp of the last command that asked for the version. It is 0 if the node knows of a later
-	// version, or if an older daemon has led the command.
+	// version, or if the stored roll-out has no clock, as in the data of older releases.
 	Clock int64 `json:"clock,omitempty"`
 }
 

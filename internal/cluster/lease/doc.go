@@ -16,7 +16,8 @@
 //   - ledger.go defines the replicated state machine, and group.go connects it to the Raft library.
 //   - members.go finds, founds and joins groups. voters.go changes the set of voters safely.
 //   - timing.go drives the Raft clock and suppresses needless heartbeats.
-//   - duration.go chooses the lease duration in a cluster with older releases.
+//   - duration.go has the durations that a node announces and waits for.
 //   - relay.go routes messages around a broken link.
 //   - history.go keeps the previous owners and the finished runs of jobs across groups.
+//   - release07.go has what only the previous release needs.
 package lease

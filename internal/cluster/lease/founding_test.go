@@ -169,7 +169,6 @@ func TestOnlyPromptRefusalSpeedsUpElection(t *testing.T) {
 func TestOnlyShorterLeaseOfPeerSpeedsUpTicks(t *testing.T) {
 	usual := TickPeriod(5 * time.Second)
 	for lease, want := range map[time.Duration]time.Duration{
-		0:           usual, // Releases up to 0.3 send no lease.
 		time.Minute: usual,
 		time.Second: TickPeriod(time.Second),
 	} {

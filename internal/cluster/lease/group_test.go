@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"testing/cryptotest"
@@ -88,6 +89,49 @@ func TestLostSnapshotIsSentAgain(t *testing.T) {
 	w.cut()
 	if !w.run(w.lease, func() bool { return n4.core.View().Joined }) {
 		t.Error("n4 never gets the ledger, want a second snapshot")
+	}
+}
+
+// respond delivers the pending messages of the leader to h, and the responses to the leader, which has not processed them
+// yet. Messages for other hosts are lost. It returns the types of the delivered messages.
+func (w *world) respond(leader, h *host) (types []pb.MessageType) {
+	for _, m := range leader.core.Effects(w.time(leader)).Send {
+		if inner := new(pb.Message); m.To == h.name && proto.Unmarshal(m.Raft, inner) == nil {
+			types = append(types, inner.GetType())
+			h.core.Receive(w.time(h), m)
+		}
+	}
+	for _, m := range h.core.Effects(w.time(h)).Send {
+		if m.To == leader.name {
+			leader.core.Receive(w.time(leader), m)
+		}
+	}
+	return types
+}
+
+func TestSnapshotDuringChangeOfMembersLosesNoChange(t *testing.T) {
+	w, leader, follower := newSettledWorld(t)
+	g, n4 := leader.core.group, w.hosts[3]
+	id := n4.core.group.id
+	// Raft sends a snapshot only to a node that has responded recently, and lacks an entry that is compacted.
+	must(g.node.Propose(nil))
+	w.respond(leader, n4)
+	must(g.node.Propose(nil))
+	for len(w.respond(leader, follower)) > 0 {
+	}
+	must(g.Compact(g.applied))
+
+	// The leader probes n4 again just when it applies the change.
+	leader.core.changeMember("n4", member{ID: id, Voter: true})
+	w.respond(leader, follower)
+	g.node.ReportUnreachable(id)
+	if got := w.respond(leader, n4); !slices.Contains(got, pb.MsgSnap) || !g.Members["n4"].Voter {
+		t.Fatalf("n4 gets %v, and the members are %v; want a snapshot and a new voter", got, g.Members)
+	}
+	for len(w.respond(leader, n4)) > 0 {
+	}
+	if got := n4.core.group; !maps.Equal(got.Members, g.Members) || !slices.Contains(got.conf.Voters, id) {
+		t.Errorf("n4 has the members %v and the voters %v, want %v", got.Members, got.conf.Voters, g.Members)
 	}
 }
 

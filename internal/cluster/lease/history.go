@@ -3,8 +3,11 @@ package lease
 import (
 	"cmp"
 	"maps"
+	"slices"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
 // The ledger is the lease state that Raft replicates. A new Raft group starts with an empty ledger, so every
@@ -15,8 +18,7 @@ import (
 // lease. The order of the proposals does not matter, because merging histories gives the same result in any
 // order.
 //
-// Histories influence only what a node proposes, never how an entry is applied, because older daemons ignore
-// them.
+// Histories influence only what a node proposes, never how an entry is applied.
 
 // History holds the facts about a process that outlive its current lease.
 type History struct {
@@ -26,6 +28,44 @@ type History struct {
 	LastRun  FinishedRun     `json:"last_run,omitzero"`
 	Schedule ScheduleState   `json:"schedule,omitzero"`
 	Outcome  process.Outcome `json:"outcome,omitzero"`
+	Zone     ZoneChoice      `json:"zone,omitzero"`
+	// Success is the latest success of a job. A later failure or miss replaces only Outcome.
+	Success Success `json:"success,omitzero"`
+}
+
+// A Success is a successful run of a job. Token and Serial are those of its outcome, so a wrong clock does not affect
+// the order.
+type Success struct {
+	Token  int64 `json:"token,omitempty"`
+	Serial int64 `json:"serial,omitempty"`
+	// Time is when the run ended, in Unix seconds. It is 0 if the outcome of a removed job has been cleared.
+	Time int64 `json:"time,omitempty"`
+}
+
+func compareSuccesses(a, b Success) int {
+	return cmp.Or(cmp.Compare(a.Token, b.Token), cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.Time, b.Time))
+}
+
+// LastSuccess returns the latest success that Success or Outcome shows.
+func (h History) LastSuccess() Success {
+	if h.Outcome.IsProblem() {
+		return h.Success
+	}
+	latest := Success{Token: h.Outcome.Token, Serial: h.Outcome.Serial, Time: h.Outcome.Time}
+	return slices.MaxFunc([]Success{h.Success, latest}, compareSuccesses)
+}
+
+// ZoneChoice records the time zone of the node that first scheduled a job. The zero value means that none has yet.
+type ZoneChoice struct {
+	Zone schedule.HostZone `json:"zone"`
+	// Clock is the Unix time of the choice in microseconds. If two nodes have made a choice, the earlier one counts.
+	Clock int64  `json:"clock"`
+	Node  string `json:"node"`
+}
+
+func (z ZoneChoice) precedes(other ZoneChoice) bool {
+	isEarlier := cmp.Or(cmp.Compare(z.Clock, other.Clock), cmp.Compare(z.Node, other.Node)) < 0
+	return z != ZoneChoice{} && (other == ZoneChoice{} || isEarlier)
 }
 
 // Tenure identifies one lease by its owner and fencing token. The zero value means that there is no lease.
@@ -51,8 +91,8 @@ type ScheduleState struct {
 	Clock int64 `json:"clock"`
 	// Node is the node that recorded the request.
 	Node string `json:"node"`
-	// StoppedByAllOn has the nicks of the nodes whose "stop all" keeps the job stopped. It is empty if a user has
-	// stopped the job or its group by name. Releases up to 0.6 drop it.
+	// StoppedByAllOn lists the nodes whose "stop all" keeps the job stopped; see stopHolders in package cluster. The
+	// data that releases up to 0.6 have stored lacks it.
 	StoppedByAllOn process.NameList `json:"stopped_by_all_on,omitempty"`
 }
 
@@ -78,10 +118,16 @@ func (h History) Predecessor(token int64) Tenure {
 
 // Supersedes reports whether s is a later request than other.
 func (s ScheduleState) Supersedes(other ScheduleState) bool {
-	return cmp.Or(cmp.Compare(s.Clock, other.Clock), cmp.Compare(s.Node, other.Node)) > 0
+	return s.Version().Compare(other.Version()) > 0
+}
+
+// Version returns the place of the request in the order of all requests.
+func (s ScheduleState) Version() intent.Version {
+	return intent.Version{Clock: s.Clock, Writer: s.Node}
 }
 
 func (h History) merge(other History) History {
+	h.Success = slices.MaxFunc([]Success{h.LastSuccess(), other.LastSuccess()}, compareSuccesses)
 	h.addTenure(other.Owner)
 	h.addTenure(other.Previous)
 	if cmp.Or(cmp.Compare(other.LastRun.Token, h.LastRun.Token), cmp.Compare(other.LastRun.Due, h.LastRun.Due)) > 0 {
@@ -92,6 +138,9 @@ func (h History) merge(other History) History {
 	}
 	if other.Outcome.Supersedes(h.Outcome) {
 		h.Outcome = other.Outcome
+	}
+	if other.Zone.precedes(h.Zone) {
+		h.Zone = other.Zone
 	}
 	return h
 }

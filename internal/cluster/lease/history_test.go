@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/schedule"
 )
 
 // restartAll restarts every daemon with its previous histories, except for the first node, which loses them.
@@ -136,9 +137,46 @@ func TestMergeKeepsLatestOutcome(t *testing.T) {
 	}
 }
 
+func TestMergeKeepsLastSuccess(t *testing.T) {
+	// The clock of the first run was ahead.
+	ahead := process.Outcome{Result: process.RunSucceeded, Token: 1, Serial: 1, Time: 900}
+	succeeded := process.Outcome{Result: process.RunSucceeded, Token: 2, Serial: 2, Time: 20}
+	failed := process.Outcome{Result: process.RunFailed, Token: 3, Serial: 3, Time: 30}
+	cleared := process.Outcome{Token: 3}.Following(failed)
+	for _, tt := range []struct {
+		outcomes []process.Outcome
+		want     int64
+	}{
+		{outcomes: []process.Outcome{failed}},
+		{outcomes: []process.Outcome{ahead, succeeded, failed}, want: 20},
+		{outcomes: []process.Outcome{failed, succeeded, ahead}, want: 20},
+		{outcomes: []process.Outcome{succeeded, failed, cleared, succeeded}},
+	} {
+		var all Histories
+		for _, o := range tt.outcomes {
+			all, _ = all.Merge(Histories{"job": {Outcome: o}})
+		}
+		if got := all["job"].LastSuccess().Time; got != tt.want {
+			t.Errorf("after %+v, the last success is %d, want %d", tt.outcomes, got, tt.want)
+		}
+	}
+}
+
 func TestRunFromWrongClockDoesNotCount(t *testing.T) {
 	h := History{LastRun: FinishedRun{Due: 7200, Token: 1}}
 	if got := h.LastDue(3600); got != 0 {
 		t.Errorf("LastDue = %d, want 0", got)
+	}
+}
+
+func TestFirstZoneStays(t *testing.T) {
+	first := Histories{"job": {Zone: ZoneChoice{Zone: schedule.HostZone{Name: "UTC"}, Clock: 1, Node: "n2"}}}
+	later := Histories{"job": {Zone: ZoneChoice{Zone: schedule.HostZone{Name: "Asia/Tokyo"}, Clock: 2, Node: "n1"}}}
+	for _, other := range []Histories{later, {"job": {}}} {
+		forward, _ := first.Merge(other)
+		backward, _ := other.Merge(first)
+		if forward["job"] != first["job"] || backward["job"] != first["job"] {
+			t.Errorf("merging with %+v gives %+v and %+v", other, forward, backward)
+		}
 	}
 }

@@ -99,8 +99,7 @@ type step struct {
 
 	// Interrupted is copied to Record.Interrupted when the step releases a lease.
 	Interrupted bool `json:"interrupted,omitempty"`
-	// Rewinds makes an acquisition replace a later Record.Due, which came from a wrong clock. Older daemons keep the
-	// later time. That is safe, because Record.Due never decides whether a step succeeds.
+	// Rewinds makes an acquisition replace a later Record.Due, which came from a wrong clock.
 	Rewinds bool `json:"rewinds,omitempty"`
 }
 

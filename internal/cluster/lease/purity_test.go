@@ -9,7 +9,9 @@ import (
 // TestPurity checks that the Core depends only on its events.
 func TestPurity(t *testing.T) {
 	puritytest.Check(t, puritytest.Exceptions{
-		"internal/process": nil, // This package has its own purity test.
+		// These packages have their own purity tests.
+		"internal/process":          nil,
+		"internal/process/schedule": {"HostZone"},
 		// A RawNode has no goroutine, and its caller ticks it. The library does draw random election timeouts.
 		"go.etcd.io/raft/v3": {
 			"Config", "DefaultLogger", "IsEmptySnap", "Logger", "MemoryStorage", "NewMemoryStorage", "NewRawNode",

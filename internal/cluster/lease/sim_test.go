@@ -223,7 +223,7 @@ func TestPlanted(t *testing.T) {
 			Test: "TestNewGroupAwaitsLongerLease", Fix: "g.longest = max(g.longest, q.Lease)", Without: ""},
 		{Fault: "a delayed renewal shortens a lease", File: dir + "ledger.go", Violation: "runs twice",
 			Test: "TestDelayedShortRenewal", Fix: "duration = max(duration, r.Lease)", Without: ""},
-		{Fault: "a short lease is judged as a long one", File: dir + "duration.go", Violation: "has to stop",
+		{Fault: "a short lease is judged as a long one", File: dir + "release07.go", Violation: "has to stop",
 			Test: "TestUpgradeKeepsTheLease", Fix: "wanted > c.duration &&", Without: "false &&"},
 		{Fault: "a returning owner waits for a heartbeat", File: dir + "members.go", Violation: "has to stop",
 			Test: "TestDefaultLeaseSurvivesBadLinks/dropout", Fix: "c.remindOfLeader(m.From)", Without: ""},

@@ -86,7 +86,7 @@ func (c *Core) needsAcknowledgement() bool {
 
 func (c *Core) proposeAcknowledgement() {
 	switch g := c.group; {
-	// The ledger was created by an older daemon, which does not version the voters.
+	// A group outlives upgrades in place, so it may stem from a release that stored its voters without a version.
 	case g.Reserved == 0:
 		g.propose(request{Node: c.cfg.Self, Reserve: c.saved.Voters.Reserved + 2})
 	case c.needsAcknowledgement():
@@ -207,7 +207,7 @@ func (c *Core) findFounders(voters VoterSet, isFirstGroup bool) (present []strin
 			present = append(present, nick)
 		}
 	}
-	// Older daemons send no version, so different voter sets may appear to have the same version.
+	// Older releases have stored voters without a version, so different voter sets may appear to have the same one.
 	isOutvoted := func(nick string) bool {
 		return c.hellos[nick].Version == voters.Version && !isMajority(present, c.hellos[nick].Former)
 	}

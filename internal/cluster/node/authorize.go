@@ -20,8 +20,8 @@ const AuthorizePath = "/cluster/authorize"
 const authorizeTimeout = 1500 * time.Millisecond
 
 // Authorize asks a peer whether the caller in ctx may perform an action there. It returns the peer's FORBIDDEN
-// fault if the peer refuses. It returns nil if the peer does not respond or runs a release without this route:
-// a peer that is down must not block users, and a peer checks each order again when it arrives.
+// fault if the peer refuses. It returns nil if the peer does not respond: a peer that is down must not block users,
+// and a peer checks each order again when it arrives.
 func (n *Node) Authorize(ctx context.Context, identifier string, action any) error {
 	body, err := json.Marshal(action)
 	if err != nil {

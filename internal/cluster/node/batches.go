@@ -12,12 +12,12 @@ import (
 // returns those that may. They count as unavailable until the caller calls release, which is nil beside an error.
 // onWait receives the next replica whenever the reason for its wait changes. See also [cluster.LocalBatchWanted].
 func (n *Node) ClaimStops(
-	ctx context.Context, names []process.Namespec, isAfterFailure bool, onWait func(process.Namespec, string),
+	ctx context.Context, names []process.Namespec, terms process.BatchTerms, onWait func(process.Namespec, string),
 ) (granted []process.Namespec, release func(), err error) {
 	watch := n.Watch(1)
 	defer watch.Close()
 	id := n.lastBatch.Add(1)
-	n.inbox.put(cluster.LocalBatchWanted{ID: id, Replicas: names, IsAfterFailure: isAfterFailure})
+	n.inbox.put(cluster.LocalBatchWanted{ID: id, Replicas: names, BatchTerms: terms})
 	release = func() { n.inbox.put(cluster.LocalBatchEnded{ID: id}) }
 	for reason := ""; ; {
 		select {

@@ -13,8 +13,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// CallPath is the URL path at which a node accepts XML-RPC calls from its peers. In earlier releases only the
-// dashboard used it, which explains the name.
+// CallPath is the URL path at which a node accepts XML-RPC calls from its peers. Despite the name, it serves
+// all such calls, and not only those of the dashboard.
 const CallPath = "/cluster/dashboard/call"
 
 // suspectTimeout is how long a suspected peer may take to send the response headers of a call. Other peers get
@@ -68,7 +68,7 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("it responded with %s", resp.Status)
 	}
-	response, err := io.ReadAll(io.LimitReader(resp.Body, maxCallResponse))
+	response, err := readResponse(ctx, resp.Body)
 	if err != nil {
 		return nil, err
 	}

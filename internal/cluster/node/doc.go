@@ -17,7 +17,7 @@
 // learns of its removal before an election. When a host joins, identity.Decide says which of its apps the cluster
 // adopts. The others go to package daemon/setaside, as do all tokens of a host that joins from outside the cluster.
 //
-// A node announces new abilities by cluster.CurrentProtocol. Its hlc.Clock stamps the users' commands. Where nodes
+// A node announces its release by cluster.CurrentProtocol. Its hlc.Clock stamps the users' commands. Where nodes
 // disagree, the later command wins. For roll-outs, package apps/rollout decides that, and package apps/deploy keeps the
 // version that has lost.
 //
@@ -27,7 +27,7 @@
 //   - membership.go joins and leaves the cluster. availability.go, localdrain.go, drain.go and replicadrain.go
 //     handle draining.
 //   - ordersender.go queues outgoing orders. orders.go, orderlists.go and refusal.go define their HTTP
-//     protocol, and legacy.go supports earlier releases.
+//     protocol, and release07.go has the part of it that only the previous release uses.
 //   - peerhttp.go, calls.go, authorize.go, link.go, samples.go and rules.go make other requests to peers.
 //   - local.go connects the local process manager, and self.go identifies this host.
 //   - replicas.go and settings.go connect replicas and store their desired state. standalone.go has what differs for

@@ -106,7 +106,6 @@ func TestDrainIgnoresOtherApplications(t *testing.T) {
 				v := tt.view.view()
 				v.Starts = 1
 				for _, n := range v.Instances {
-					n.Modes.Protocol = cluster.CurrentProtocol
 					n.Modes.Starting = true
 					n.Modes.Jobs = []string{tt.job}
 				}

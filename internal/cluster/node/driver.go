@@ -25,10 +25,14 @@ const (
 // Start joins the cluster, unless the node is configured as withdrawn. The daemon's port must be open. The
 // caller must call Run afterwards.
 func (n *Node) Start() error {
-	if s := n.membership.Load(); s != nil {
-		return s.members.Start()
+	s := n.membership.Load()
+	if s == nil {
+		return nil
 	}
-	return nil
+	if n.cfg.Gossip.Secure == nil && len(n.cfg.Core.Instances) > 1 { // Only such a cluster can come from Python.
+		go n.watchPythonPeers(s.ctx)
+	}
+	return s.members.Start()
 }
 
 // Run is the driver: it feeds events to the core until ctx ends, and then announces to the peers that this node
@@ -189,7 +193,7 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 	case cluster.Execute:
 		n.deliverDecision(e.ID, orderDecision{order: e.Order})
 	case cluster.Refuse:
-		n.deliverDecision(e.ID, orderDecision{refused: e.Reason})
+		n.deliverDecision(e.ID, orderDecision{refused: newRefusal(e)})
 	case cluster.Reply:
 		n.deliverReply(e)
 	case cluster.SaveTerm:
@@ -200,6 +204,10 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 	case cluster.SaveFrozen:
 		if n.cfg.SaveFrozen != nil {
 			n.cfg.SaveFrozen(e.Frozen)
+		}
+	case cluster.SaveAssignments:
+		if n.cfg.SaveAssignments != nil {
+			n.cfg.SaveAssignments(e.Assignments)
 		}
 	case cluster.SaveRecords:
 		n.records.put(e.Stored, n.cfg.SaveRecords)

@@ -79,9 +79,13 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		WillRestart:    p.Info.WillRestart(p.Spec),
 		EndsWithNode:   p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
+	for _, need := range p.Spec.Dependencies {
+		info.DependsOn = info.DependsOn.With(need.Name)
+	}
 	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
 	info.LacksAutostart = info.RunPolicy == cluster.RunAlways && !p.Spec.Autostart
 	info.FatalRetries = p.Info.FatalRetries
+	info.IsStoppedAfterFailure = p.Info.IsStoppedAfterFailure
 	info.Outcome = p.Info.Outcome
 	info.DelayedRun = p.Info.DelayedRun
 	info.IsRejoining = p.Info.IsRejoining
@@ -130,7 +134,7 @@ func originOf(cause process.Cause) cluster.Origin {
 		return cluster.OriginRollout
 	case cause.Kind == caller.ReasonCluster:
 		return cluster.OriginCluster
-	case cause.Kind == "" && cause.By != (caller.Caller{}):
+	case cause.IsUserRequest():
 		return cluster.OriginUser
 	}
 	return cluster.OriginNode

@@ -34,7 +34,7 @@ type Config struct {
 	// Core configures the cluster core. New fills in Epoch, InactivityTicks, Processes, Programs and
 	// WithholdsSecrets.
 	Core cluster.Config
-	// Gossip configures the membership. The Node fills in Name, Meta.Epoch, Meta.Orders, Log and Notify.
+	// Gossip configures the membership. The Node fills in Name, Meta.Epoch, Log, IsIsolated and Notify.
 	Gossip gossip.Config
 	// Withdrawn makes the node start outside of any cluster; see [Node.Join].
 	Withdrawn bool
@@ -62,8 +62,10 @@ type Config struct {
 	SaveTerm func(term uint64) error
 	// SaveFrozen persists the records that the next run of the daemon receives in Core.Frozen. It may be nil.
 	SaveFrozen func([]cluster.Frozen)
+	// SaveAssignments persists what the next run of the daemon receives in Core.Assignments. It may be nil.
+	SaveAssignments func([]cluster.NodeAssignment)
 	// SaveRecords persists what the next run of the daemon receives in Core.Records. It may block. It is needed only
-	// with Core.RestoresState.
+	// with Core.RestoresState or Core.SavesStops.
 	SaveRecords func(cluster.StoredRecords)
 	// SaveSettings writes the file that the next run of the daemon receives in Core.Settings, and returns an error
 	// unless it is on disk. It may block. If it is nil, every write fails.
@@ -73,6 +75,8 @@ type Config struct {
 	// Withdraw calls OnLeftForGood if it makes the peers forget the node. Join calls OnJoined if it succeeds.
 	// The calls do not overlap. Both fields may be nil.
 	OnLeftForGood, OnJoined func()
+	// CheckJoin returns the reason why Join must fail, or nil. It may be nil.
+	CheckJoin func() error
 	// Shutdown shuts down or restarts the daemon. It must not wait for the Node.
 	Shutdown func(restart bool)
 	// BeforeOrder is called just before this node executes an order to start or stop a process, and the order
@@ -197,6 +201,9 @@ func New(cfg Config) (*Node, error) {
 		extraPeers = cfg.Saved.Peers
 		n.cfg.Gossip.InitialAddr = cfg.Saved.InitialAddr
 		n.cfg.Gossip.WasReached = cfg.Saved.Addr == cfg.Gossip.Advertise && len(cfg.Saved.Peers) > 0
+		n.cfg.Gossip.NameTaken = cfg.Saved.NameTaken
+		// A later membership, after Withdraw and Join, begins without that conflict.
+		defer func() { n.cfg.Gossip.NameTaken = gossip.NameTaken{} }()
 	}
 	n.view.Store(n.core.View())
 	if cfg.Core.IsStandalone {
@@ -246,6 +253,14 @@ func (n *Node) Health() Health {
 	return h
 }
 
+// Clones returns the hosts that this node refuses because they use the name of a running node. It never blocks.
+func (n *Node) Clones() []gossip.Clone {
+	if s := n.membership.Load(); s != nil {
+		return s.members.Clones()
+	}
+	return nil
+}
+
 // LastTick returns when the driver last handled a tick, or the zero time before the first tick. Health checks
 // use it. It never blocks.
 func (n *Node) LastTick() time.Time {
@@ -275,6 +290,23 @@ func (n *Node) StoppingGroup(group string) {
 		n.inbox.put(cluster.LocalGroupStop{Group: group})
 	}
 }
+
+// StoppingSpreadGroup notifies the cluster that a client is about to stop a whole group, wherever its members run.
+func (n *Node) StoppingSpreadGroup(group string) {
+	if !n.IsDormant() {
+		n.inbox.put(cluster.LocalSpreadStop{Group: group})
+	}
+}
+
+// Stopping notifies the cluster that a user's command is about to stop processes on this node.
+func (n *Node) Stopping(stop cluster.LocalStop) {
+	if !n.IsDormant() {
+		n.inbox.put(stop)
+	}
+}
+
+// SetStopOfAll notifies the cluster whether a "stop all" bars this node. A dormant node handles that when it wakes up.
+func (n *Node) SetStopOfAll(holds bool) { n.inbox.put(cluster.LocalStopOfAll{Holds: holds}) }
 
 // UpdatingGroup notifies the cluster that this node begins or has ended an update of a group.
 func (n *Node) UpdatingGroup(group string, hasEnded bool) {
@@ -386,7 +418,9 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 	switch ev := ev.(type) {
 	case gossip.Joined:
 		s.firstPeerOnce.Do(func() { close(s.firstPeerJoined) })
-		n.inbox.put(cluster.PeerJoined{Identity: n.identity(ev), Run: ev.Meta.Epoch})
+		n.inbox.put(cluster.PeerJoined{Identity: n.identity(ev), Run: ev.Meta.Epoch, Version: ev.Meta.Version})
+	case gossip.Updated:
+		n.inbox.put(cluster.PeerVersion{Identifier: ev.Name, Version: ev.Meta.Version})
 	case gossip.Left:
 		n.inbox.put(cluster.PeerLeft{
 			Identifier: ev.Name,
@@ -400,7 +434,7 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 		n.inbox.put(cluster.PeerUnresponsive{
 			Identifier: ev.Name,
 			Reason:     ev.Err.Error(),
-			RejectsUs:  errors.Is(ev.Err, gossip.ErrNotConfigured),
+			RejectsUs:  errors.Is(ev.Err, gossip.ErrNotConfigured) || errors.Is(ev.Err, gossip.ErrNameInUse),
 			ReceivesUs: ev.FollowsUs,
 		})
 	case gossip.Suspicion:
@@ -412,7 +446,7 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			n.cfg.OnAddressChange(ev.Addr)
 		}
 	case gossip.NameTaken:
-		n.inbox.put(cluster.NameTaken{Here: ev.Here, There: ev.There})
+		n.inbox.put(cluster.NameTaken{Here: ev.Here, There: ev.There, IsConfirmed: ev.IsConfirmed})
 	case gossip.NameFree:
 		n.inbox.put(cluster.NameTaken{})
 	case gossip.StreamSnapshot:
@@ -426,6 +460,9 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 				"report is ignored", "peer", ev.Name, "about",
 				report.Identity.Identifier)
 			return
+		}
+		if report.Modes.IsOlder() {
+			return // Gossip may learn the version of a restarted peer only after its report has arrived.
 		}
 		n.openSecrets(ev.Name, report.Replicas)
 		n.inbox.put(cluster.PeerReport{Report: report})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -152,10 +153,12 @@ func (p *orderSender) deliver(ctx context.Context, orders []cluster.Order) {
 
 // fail reports to the core that an order was rejected, failed, or could not be delivered.
 func (p *orderSender) fail(o cluster.Order, err error) {
-	_, refused := errors.AsType[refusal](err)
+	reason, refused := errors.AsType[refusal](err)
 	p.node.inbox.put(cluster.OrderFailed{
 		Order: o, Reason: err.Error(), Lost: !refused && o.To != p.node.cfg.Core.Self,
 		AlreadyStarted: errors.Is(err, process.ErrAlreadyStarted),
+		NotRunning:     errors.Is(err, process.ErrNotRunning),
+		Overtaken:      reason.Kind == refusedOvertaken,
 	})
 }
 
@@ -223,6 +226,7 @@ func (n *Node) execute(o cluster.Order) error {
 	if o.Moved {
 		ctx = caller.WithFailover(ctx)
 	}
+	ctx = carrier.WithStopping(ctx, o.DueDependents())
 	if o.Action.ConcernsReplica() {
 		return n.executeReplicaOrder(ctx, o)
 	}

@@ -11,7 +11,7 @@ import (
 // packedReport is the form in which a node sends its Report. In most clusters every node declares every program and
 // runs few of them, so most of a node's processes differ only in their names.
 type packedReport struct {
-	// Report.Processes is empty, unless the sender has a release up to 0.4.
+	// Report.Processes is empty, because Series replaces it.
 	cluster.Report
 	Series []processSeries `json:"process_series,omitempty"`
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
 	"github.com/supvisors/supvisors/internal/cluster/node/peerconn"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
@@ -68,13 +69,15 @@ func (b *watchedBody) Close() error {
 // forwardedCaller is the value of callerParam.
 type forwardedCaller struct {
 	caller.Caller
-	// Unverified is the opposite of [caller.IsVerified]. It is negated because earlier releases do not send it.
+	// Unverified is the opposite of [caller.IsVerified].
 	Unverified bool `json:"unverified,omitempty"`
+	// Command is zero if the request belongs to no stamped command, and in the requests of release 0.7.
+	Command carrier.Forwarded `json:"command,omitzero"`
 }
 
-// withCaller adds the caller of ctx to the query of a path.
+// withCaller adds the caller and the command of ctx to the query of a path.
 func withCaller(ctx context.Context, path string) (string, error) {
-	by := forwardedCaller{Caller: caller.From(ctx), Unverified: !caller.IsVerified(ctx)}
+	by := forwardedCaller{Caller: caller.From(ctx), Unverified: !caller.IsVerified(ctx), Command: carrier.Forward(ctx)}
 	if by == (forwardedCaller{}) {
 		return path, nil
 	}
@@ -87,15 +90,6 @@ func withCaller(ctx context.Context, path string) (string, error) {
 		separator = "&"
 	}
 	return path + separator + callerParam + "=" + url.QueryEscape(string(text)), nil
-}
-
-// Post sends a signed POST request to a peer, and discards the response.
-func (n *Node) Post(ctx context.Context, identifier, path string, body []byte) error {
-	resp, err := n.sendSigned(ctx, n.client, http.MethodPost, identifier, path, body)
-	if err != nil {
-		return err
-	}
-	return resp.Body.Close()
 }
 
 // sendSigned sends a signed request. It retries once after status 401, because a peer whose clock has jumped
@@ -144,7 +138,7 @@ func (n *Node) Verified(h http.Handler) http.Handler {
 	verified := n.cfg.Gossip.Keyring.RequireSignature(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var by forwardedCaller
 		if json.Unmarshal([]byte(r.URL.Query().Get(callerParam)), &by) == nil {
-			ctx := caller.With(r.Context(), by.Caller)
+			ctx := carrier.WithForwarded(caller.With(r.Context(), by.Caller), by.Command)
 			r = r.WithContext(caller.WithVerifier(ctx, func() bool { return !by.Unverified }))
 		}
 		h.ServeHTTP(w, r)

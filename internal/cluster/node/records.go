@@ -64,9 +64,9 @@ func (w *recordWriter) wait(ctx context.Context) error {
 }
 
 // AwaitRecords waits until the desired state on disk reflects all earlier requests and changes of local processes. It
-// returns at once without restore_state, and gives up on a disk that does not respond.
+// returns at once if no records are saved, and gives up on a disk that does not respond.
 func (n *Node) AwaitRecords(ctx context.Context) {
-	if !n.cfg.Core.RestoresState {
+	if !n.cfg.Core.RestoresState && !n.cfg.Core.SavesStops {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, lastWriteTimeout)

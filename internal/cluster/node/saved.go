@@ -28,9 +28,11 @@ type Saved struct {
 	// InitialAddr is the address under which memberlist knows this node, even if the node's address has changed
 	// since.
 	InitialAddr netip.AddrPort `json:"home,omitzero"`
-	// Addr is the address that the node advertises. Earlier releases do not save it.
+	// Addr is the address that the node advertises.
 	Addr netip.AddrPort `json:"address,omitzero"`
-	Core cluster.Saved  `json:"core"`
+	// NameTaken is zero unless another host owns the node's name.
+	NameTaken gossip.NameTaken `json:"name_taken,omitzero"`
+	Core      cluster.Saved    `json:"core"`
 	// Orders lists the orders that were issued but not yet sent.
 	Orders []cluster.Order `json:"orders,omitempty"`
 	// Availability is the value from SetAvailability if a user's drain overrides it. Otherwise it is nil, and
@@ -61,6 +63,7 @@ func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 			if err := s.members.Shutdown(); err != nil {
 				n.cfg.Logger.Debug("cluster membership gossip did not shut down cleanly", "error", err)
 			}
+			saved.NameTaken = s.members.NameTaken()
 			defer time.AfterFunc(freezeDeliveryTimeout, s.stop).Stop()
 		}
 		n.isHoldingOrders.Store(true)
@@ -82,6 +85,9 @@ func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 // restore recreates the core from saved state, and queues an event for each local process that has changed
 // since.
 func (n *Node) restore(now time.Time, saved *Saved) (err error) {
+	if err := saved.Core.CheckReleases(); err != nil {
+		return err
+	}
 	processes := n.cfg.Core.Processes
 	n.cfg.Core.Epoch = saved.Epoch
 	n.ticks = saved.Ticks
@@ -95,7 +101,7 @@ func (n *Node) restore(now time.Time, saved *Saved) (err error) {
 	report := n.core.Report()
 	n.availability.wanted = report.Availability
 	if saved.Availability != nil {
-		// Earlier releases do not save the details of a drain, so an empty Drain stands in for them.
+		// A daemon that was drained under an older release, and upgraded in place since, lacks the details of the drain.
 		n.availability.wanted, n.availability.drain = *saved.Availability, cmp.Or(report.Drain, &cluster.Drain{})
 	}
 	for _, p := range report.Processes {
@@ -123,6 +129,7 @@ func hasChanged(current, published cluster.ProcessInfo) bool {
 	current.NowMono = published.NowMono
 	// The core maintains these fields itself, so they are excluded from the comparison.
 	current.Change = published.Change
+	current.Stamp = published.Stamp
 	current.HasCrashed = published.HasCrashed
 	current.Replica.ReplicaHistory = published.Replica.ReplicaHistory
 	current.Replica.Request = published.Replica.Request

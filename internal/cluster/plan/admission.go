@@ -63,13 +63,14 @@ func (s *appDecision) findObjection(e *entry) Reason {
 	staysFinished := e.Phase == PhaseExited || force == startsMissing
 	// The restart that has interrupted a step runs that step itself. A host step may have succeeded on another host.
 	hasSucceededInRestart := e.ticket.IsInterrupted && e.IsStep && !e.isHostStep() && e.Phase == PhaseExited
+	isOwnRequest := e.ticket.Kind.IsRequest() && !e.ticket.IsResumed
 	switch {
-	case hasSucceededInRestart && !e.ticket.Kind.IsRequest():
+	case hasSucceededInRestart && !isOwnRequest:
 		return Finished
 	case force == startsAll, e.isOnItsWay():
 		return None
 	case e.IsDone:
-		if s.preparesReturnedHost(e) {
+		if s.preparesReturnedHost(e) || s.completesRestart(e) {
 			return None
 		}
 		return Finished
@@ -92,6 +93,13 @@ func (s *appDecision) findObjection(e *entry) Reason {
 // preparesReturnedHost reports whether an automatic ticket runs a finished step again, because its node has returned.
 func (s *appDecision) preparesReturnedHost(e *entry) bool {
 	return e.ticket.Kind.IsAutomatic() && !s.isKeptDown && s.preparesAtOnce(e)
+}
+
+// completesRestart reports whether a finished step runs again, because a restart has been aborted before its turn. It
+// does not if a user has started a later program without it.
+func (s *appDecision) completesRestart(e *entry) bool {
+	isLaterService := func(p *Process) bool { return p.Sequence > e.Sequence && p.isActiveService() }
+	return e.OwesRun && !s.isKeptDown && !slices.ContainsFunc(s.app.Processes, isLaterService)
 }
 
 // findWhyNotMissing returns why a ticket with the force startsMissing leaves a desired process alone, or None.

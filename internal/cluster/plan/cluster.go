@@ -63,8 +63,7 @@ type Application struct {
 	AwaitsStrategy bool
 	// IsUpdating is true while a node replaces processes of the application.
 	IsUpdating bool
-	// IsRollingOut is true while a roll-out decides what runs. It is also true while a node with release 0.5 or older
-	// is starting the application, because such a node publishes no tickets.
+	// IsRollingOut is true while a roll-out decides what runs.
 	IsRollingOut bool
 }
 
@@ -112,6 +111,8 @@ type Process struct {
 	Shown process.State
 	// IsDone is true for a wait_exit program whose last run has succeeded, even if its node has restarted since.
 	IsDone bool
+	// OwesRun is true for a step that a user's restart has asked for, and that has not run since.
+	OwesRun bool
 	// IsGivenUp is true if the cluster has tried to start the process since its last run, and has not found a node.
 	IsGivenUp bool
 	// WasAwaitingStart is true if the node of the last run ended between a user's stop and start, as in a restart.

@@ -67,10 +67,7 @@ func FindObstacles(c *Cluster, nodesOf func(*Process) []string) map[process.Name
 
 // visitApplications decides about each application in start order, and passes it to visit.
 func visitApplications(c *Cluster, queues map[string]queueHead, visit func(*appDecision)) {
-	d := &decision{Cluster: c, nodes: make(map[string]*Node, len(c.Nodes)), queues: queues}
-	for i := range c.Nodes {
-		d.nodes[c.Nodes[i].ID] = &c.Nodes[i]
-	}
+	d := newDecision(c, queues)
 	apps := make([]*Application, len(c.Applications))
 	for i := range c.Applications {
 		apps[i] = &c.Applications[i]
@@ -118,6 +115,14 @@ type decision struct {
 	// earlier summarizes the applications that come before the present one. They have their verdicts, and none of
 	// them has the same start_sequence as the present one.
 	earlier earlierApplications
+}
+
+func newDecision(c *Cluster, queues map[string]queueHead) *decision {
+	d := &decision{Cluster: c, nodes: make(map[string]*Node, len(c.Nodes)), queues: queues}
+	for i := range c.Nodes {
+		d.nodes[c.Nodes[i].ID] = &c.Nodes[i]
+	}
+	return d
 }
 
 // appDecision is the part of a decision that concerns one application.
@@ -222,14 +227,14 @@ func (s *appDecision) judgeTicket(e *entry, before *predecessors) Verdict {
 	if v := before.checkOrder(e); v.objects() {
 		return v
 	}
-	// Releases up to 0.6 report the leftover of a killed daemon like any other process that is stopping.
-	mayHaveLeftover := e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic()
+	// An automatic start waits for the end of a stop, because no user would repeat it.
+	awaitsEndOfStop := e.Phase == PhaseStopping && e.ticket.Kind.IsAutomatic()
 	// A node that restarts a process reports it as STOPPED for a moment, in which the cluster must not start another copy.
 	isInRestart := e.Phase == PhaseRestarting && e.Shown == process.Stopped && e.ticket.Kind.IsAutomatic()
 	switch {
 	case e.isUp():
 		return Verdict{Act: Follow, Reason: Running}
-	case e.HasLeftover, mayHaveLeftover, isInRestart:
+	case e.HasLeftover, awaitsEndOfStop, isInRestart:
 		return waitFor(StillStopping, nil)
 	case e.Phase == PhaseStopping:
 		return withdraw(StillStopping)

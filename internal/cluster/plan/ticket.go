@@ -228,7 +228,8 @@ func (t *Ticket) YieldsTo(other *Ticket) bool {
 	case t.IsUnderWay:
 		return false
 	case t.IsInterrupted:
-		return other.IsRepair
+		// Restarts on several nodes may have interrupted each other, and their tickets must not wait for each other.
+		return other.IsRepair && (other.IsUnderWay || !other.IsInterrupted)
 	case t.Kind.IsRequest():
 		return false
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Releases up to 0.6 rank and classify kinds by their numbers, and all nodes of a cluster must agree.
-func TestKindsAgreeWithOlderNodes(t *testing.T) {
+// The previous release ranks and classifies the kinds this way, and all nodes of a cluster must agree.
+func TestKindsAgreeWithPreviousRelease(t *testing.T) {
 	if want := slices.Sorted(maps.Keys(kinds)); !slices.Equal(byPriority, want) {
 		t.Errorf("byPriority is %v, want %v", byPriority, want)
 	}

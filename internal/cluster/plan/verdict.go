@@ -3,6 +3,8 @@ package plan
 import (
 	"cmp"
 	"fmt"
+
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // A Verdict says what happens to one process now, and why.
@@ -173,11 +175,12 @@ func (v Verdict) Remedy() string {
 		return ""
 	}
 	remedy := fmt.Sprintf("if the step is safe to repeat, run supervisorctl start --nodes %s %s and then start the program",
-		cmp.Or(v.StepNode, v.Node).Nick, v.Blocker.Name)
+		shellword.Quote(cmp.Or(v.StepNode, v.Node).Nick), shellword.Quote(v.Blocker.Name.String()))
 	if v.Reason == StepFailed {
 		return remedy + " once the step has succeeded"
 	}
-	return fmt.Sprintf("%s; supervisorctl start --nodes %s %s starts it without the step", remedy, v.Node.Nick, v.Process.Name)
+	return fmt.Sprintf("%s; supervisorctl start --nodes %s %s starts it without the step", remedy,
+		shellword.Quote(v.Node.Nick), shellword.Quote(v.Process.Name.String()))
 }
 
 func withdraw(reason Reason) Verdict { return Verdict{Act: Withdraw, Reason: reason} }

@@ -11,15 +11,15 @@ type PageProblem struct {
 	Finding string
 	// MayBeAPI is true if the page did not serve before the command either, and the program had no HTTP ready_check.
 	MayBeAPI bool
-	// HasNeverServed is true if the page has failed ever since it was new. It is false in the records of release 0.6.
+	// HasNeverServed is true if the page has failed ever since it was new. It is false in the records that
+	// release 0.6 has stored.
 	HasNeverServed bool
-	// IsUnavailable is true if the response had status 503. It is false in the records of release 0.6, so readers use
-	// HasStatus503.
+	// IsUnavailable is true if the response had status 503. It is false in the records that release 0.6 has stored, so
+	// readers use HasStatus503.
 	IsUnavailable bool
 }
 
-// These marks store IsUnavailable and HasNeverServed, in this order, at the end of a record's value. Release 0.6 shows
-// them as a part of the finding.
+// These marks store IsUnavailable and HasNeverServed, in this order, at the end of a record's value.
 const (
 	unavailableMark = " (unavailable)"
 	neverServedMark = " (never served)"

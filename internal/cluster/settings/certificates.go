@@ -2,7 +2,7 @@ package settings
 
 // Certificates is the application whose secrets are the certificates of domains, with their orders and accounts. Its
 // name is invalid for an app, so no program gets these secrets, no user can list them, and no undeploy removes them.
-// They have the kind Secret, because that is the only kind that earlier releases seal and hide.
+// They have the kind Secret, because that is the only kind that is sealed and hidden.
 const Certificates = "ingress:acme"
 
 // OwnCertificate is the secret of an app that holds the user's own chain and key. Only the ingress gets it.

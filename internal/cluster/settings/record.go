@@ -3,6 +3,7 @@ package settings
 import (
 	"cmp"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/secret"
 )
@@ -20,23 +21,22 @@ const (
 	// HostStop marks the Run record with the same name as part of a host stop, which stops one node's processes. The
 	// mark does not apply if the Run record is newer. The value is the nick of the node.
 	HostStop Kind = "host_stop"
-	// StopOfAll is written with each HostStop record, and applies as long as that record does. The value is a
-	// process.NameList with the nicks of the nodes whose "stop all" keeps the replica stopped. It is empty if a user
-	// has stopped the replica or its group by name. Releases up to 0.6 ignore it.
+	// StopOfAll is written with each HostStop record, and applies as long as that record does. The value lists the
+	// nodes whose "stop all" keeps the replica stopped; see stopHolders in package cluster.
 	StopOfAll Kind = "stop_of_all"
 	// TaskRun notes that the replica of a manual task has had the run that an earlier Run record has asked for. It is
 	// named like the Run record of that replica. The value is Begun, Succeeded or Failed. With the value Pending, the
-	// record precedes the Run record instead, and says that the run waits for a node. Releases up to 0.3 ignore that.
+	// record precedes the Run record instead, and says that the run waits for a node.
 	TaskRun Kind = "task_run"
 	// Restarting records a restart of a whole program that is in progress; see BeginRestart. The value is empty at
 	// first. If the node that accepted the restart abandons it, the value becomes the clock of the restart command.
 	Restarting Kind = "restarting"
 	// Restarted is the last restart with that name that has succeeded. The value is the clock of its command.
 	Restarted Kind = "restarted"
-	// HaltedRestart holds the Halt of the program Key.Name. Releases up to 0.4 ignore it.
+	// HaltedRestart holds the Halt of the program Key.Name.
 	HaltedRestart Kind = "halted_restart"
 	// BadPage says that the front page of the program Key.Name has failed the site check of a command, and has not served
-	// since. The value is a PageProblem. Releases up to 0.5 ignore it.
+	// since. The value is a PageProblem.
 	BadPage Kind = "bad_page"
 	// Port is the first port that the Master has chosen for the program Key.Name, which has port=auto.
 	Port Kind = "port"
@@ -101,9 +101,10 @@ type Record struct {
 }
 
 // IsLaterThan reports whether r wins over another record.
-func (r Record) IsLaterThan(other Record) bool {
-	return cmp.Or(cmp.Compare(r.Clock, other.Clock), cmp.Compare(r.Node, other.Node)) > 0
-}
+func (r Record) IsLaterThan(other Record) bool { return r.Version().Compare(other.Version()) > 0 }
+
+// Version returns the place of the record in the order of all records.
+func (r Record) Version() intent.Version { return intent.Version{Clock: r.Clock, Writer: r.Node} }
 
 // Stamp returns the record without its content. A node acknowledges a record by publishing its stamp.
 func (r Record) Stamp() Record { return Record{Key: r.Key, Clock: r.Clock, Node: r.Node} }

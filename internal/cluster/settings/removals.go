@@ -11,8 +11,7 @@ import (
 //
 // A secret or its removal survives a Reset as a copy with a later clock than the Reset. Several nodes may make such
 // copies, and the copy of the latest original must win. All these copies therefore get the same clock, and Record.Node
-// is prefixed with the clock of the original. A new field would not work here, because earlier releases would ignore
-// it, whereas every release stores Record.Node and uses it to break ties.
+// is prefixed with the clock of the original. Record.Node breaks ties, and the stored records have this form.
 
 // copyPrefix begins the Node of such a copy. It sorts before every identifier, so a user's command wins a tie.
 const copyPrefix = "!"

@@ -3,8 +3,8 @@ package sticky
 import "maps"
 
 // A Counter counts the changed copies that were made of one generation of data, by the nick of their receiver. It is
-// stored with the data, so it goes back when the data is replaced with a backup. It is nil if an older release has
-// marked or sent the data. A Counter is never modified.
+// stored with the data, so it goes back when the data is replaced with a backup. It is nil for data that an older
+// release has stored. A Counter is never modified.
 //
 // A copy has three steps: the receiver compares the data's counter with that of its last copy, the data node stores the
 // raised counter, and the receiver commits the copy with it. Each receiver has its own count, so that older data cannot

@@ -16,7 +16,8 @@ const (
 	Ready
 	// Moving means that the app runs nowhere while its data is being sent or installed.
 	Moving
-	// Lost means that the data node is unreachable, or has lost its data. The app runs nowhere.
+	// Lost means that the data node is unreachable, has lost its data, or has older data than a reachable copy. The
+	// app runs nowhere.
 	Lost
 )
 
@@ -47,7 +48,10 @@ func Decide(marks map[string]Mark, heard Claim) Placement {
 	if best.Node == "" {
 		return Placement{Claim: best, State: Free}
 	}
-	hasData := func(node string) bool { return marks[node].Live.Is(best) || marks[node].Staged.Is(best) }
+	hasData := func(node string) bool {
+		m := marks[node]
+		return m.Live.Is(best) && FindNewerCopy(m.LiveAge, marks) == "" || m.Staged.Is(best)
+	}
 	if i := slices.IndexFunc(nodes, hasData); i >= 0 && !hasData(best.Node) {
 		best.Node = nodes[i] // The data node has been renamed.
 	}

@@ -11,5 +11,8 @@
 //  3. The source stores that claim as Mark.Known. This decides the move: its own data is outdated from now on.
 //  4. The target learns of the claim, and installs its staged data. The source sets its data aside.
 //
-// In a restore, one node does the steps 2 and 3 in a single write. The package does no I/O.
+// In a restore, one node does the steps 2 and 3 in a single write.
+//
+// Data that is older than a copy on a reachable node counts as missing; see [Age]. A new claim ends that state, because
+// ages compare only within one generation. The package does no I/O.
 package sticky

@@ -46,8 +46,19 @@ type Mark struct {
 	Staged Claim `json:"staged,omitzero"`
 	// IsHeld is true while the node keeps the app stopped to send its data. A restart of the daemon clears it.
 	IsHeld bool `json:"held,omitempty"`
+	// HasOutdatedData is true if the node is the data node, but its folders have the data of an earlier claim, as after
+	// the restore of a volume.
+	HasOutdatedData bool `json:"outdated_data,omitempty"`
 	// Cause is the latest cause that the node has found or received. It may belong to an outdated claim.
 	Cause Cause `json:"cause,omitzero"`
+	// LiveAge is the age of the data that Live names, and CopyAge that of the node's newest copy. The node reads both
+	// from the files when it publishes the mark.
+	//
+	// CopyAge may lag. A node updates it only while the app does not run on the data, or when it finds the data to be
+	// older. Otherwise a third node could learn of a copy before it learns of the counter that the data node has raised
+	// for that copy.
+	LiveAge Age `json:"live_age,omitzero"`
+	CopyAge Age `json:"copy_age,omitzero"`
 }
 
 // MayStage reports whether the node may store a claim as Staged. A claim that was made without knowledge of the staged

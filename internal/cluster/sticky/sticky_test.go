@@ -31,6 +31,11 @@ func TestBeats(t *testing.T) {
 func TestDecide(t *testing.T) {
 	type marks = map[string]Mark
 	staged := Mark{Known: first, Staged: second}
+	counted := func(count int64) Mark {
+		return Mark{Known: first, Live: first, LiveAge: AgeOf(first, Counter{"n2": count})}
+	}
+	copied := Mark{Known: first, CopyAge: AgeOf(first, Counter{"n2": 2})}
+	accepted := Mark{Known: second, Live: second, LiveAge: AgeOf(second, Counter{})}
 	for name, tt := range map[string]struct {
 		marks marks
 		heard Claim
@@ -50,6 +55,12 @@ func TestDecide(t *testing.T) {
 		"lost data":      {marks: marks{"n1": {Known: first}}, state: Lost, node: "n1"},
 		"renamed":        {marks: marks{"n3": liveMark(first)}, state: Ready, node: "n3"},
 		"released":       {marks: marks{"n1": liveMark(first), "n2": {Known: released}}, state: Free},
+		"older data":     {marks: marks{"n1": counted(1), "n2": copied}, state: Lost, node: "n1"},
+		"copied data":    {marks: marks{"n1": counted(2), "n2": copied}, state: Ready, node: "n1"},
+		"newer data":     {marks: marks{"n1": counted(3), "n2": copied}, state: Ready, node: "n1"},
+		"no counter":     {marks: marks{"n1": liveMark(first), "n2": copied}, state: Ready, node: "n1"},
+		"older clone":    {marks: marks{"n2": copied, "n3": counted(1)}, state: Lost, node: "n1"},
+		"accepted data":  {marks: marks{"n2": accepted, "n3": copied}, state: Ready, node: "n2"},
 	} {
 		p := Decide(tt.marks, tt.heard)
 		if p.State != tt.state || p.Node != tt.node {

@@ -9,6 +9,5 @@
 //	several lines'
 //	DOUBLE="also several lines, and the escapes \n \r \t \" \\ \$"
 //
-// A file may begin with a byte-order mark, and its lines may end with LF, CRLF or CR. References such as ${NAME} are
-// not expanded.
+// Lines may end with LF, CRLF or CR. References such as ${NAME} are not expanded.
 package envfile

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // MaxSize is the size limit of a file in bytes. The kernel accepts no larger environment for a child.
@@ -34,15 +35,18 @@ const (
 	textBadQuotes    = "the value has no closing quote, or text follows that quote, so only this line is read: " +
 		`close the quote, and write a double quote inside the value as \"`
 	textContinuation = "a backslash at the end does not join lines, and stays in the value: put the value in quotes"
+	textNotUTF8      = "the line is not UTF-8, and the program gets its bytes unchanged: save the file as UTF-8"
 )
 
-// Parse returns the assignments of a file in their order, and a warning for each line that it cannot read.
+// Parse returns the assignments of a file in their order, and a warning for each line that it cannot read. The
+// text is a result of textfile.Decode.
 func Parse(text string) ([]Variable, []Warning) {
 	var variables []Variable
 	var warnings []Warning
 	assigned := map[string]bool{}
-	rest := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(trimByteOrderMark(text))
+	rest := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	for number := 1; rest != ""; number++ {
+		rest = strings.TrimPrefix(rest, "\ufeff") // Concatenated files have byte-order marks on later lines.
 		line, _, _ := strings.Cut(rest, "\n")
 		statement, warning := line, ""
 		name, valueStart := splitAssignment(line)
@@ -52,6 +56,9 @@ func Parse(text string) ([]Variable, []Warning) {
 		case name != "":
 			v := Variable{Name: name, Line: number}
 			warning = v.readValue(rest, valueStart)
+			if warning == "" && !utf8.ValidString(v.Name+"="+v.Value) {
+				warning = textNotUTF8
+			}
 			v.LastLine = number + strings.Count(v.Statement, "\n")
 			variables = append(variables, v)
 			assigned[name] = true
@@ -80,8 +87,6 @@ func Describe(path string, warnings []Warning, limit int) []string {
 	}
 	return messages
 }
-
-func trimByteOrderMark(text string) string { return strings.TrimPrefix(text, "\ufeff") }
 
 func isBlankOrComment(line string) bool {
 	line = strings.TrimSpace(line)

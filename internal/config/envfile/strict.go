@@ -6,6 +6,7 @@ var strictTexts = map[string]string{
 	textBadQuotes: "the value has no closing quote, or text follows that quote: " +
 		`close the quote, and write a double quote inside the value as \"`,
 	textContinuation: "the value ends with a backslash, which does not join lines: put the value in single quotes",
+	textNotUTF8:      "the line is not UTF-8: save the file as UTF-8, or pass a binary value to secret set",
 }
 
 // ParseStrictly is like Parse, for a caller that uses no variable of a file that has mistakes.

@@ -3,6 +3,7 @@ package ini
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -37,7 +38,11 @@ func askConfigparser(t *testing.T, texts []string) []reading {
 
 // readingOf parses a text with this package.
 func readingOf(text string) reading {
-	d, err := Parse("f", text)
+	parse := Parse
+	if strings.Contains(text, "\x00") { // Unlike Python, Parse refuses a zero byte.
+		parse = ParseStored
+	}
+	d, err := parse("f", text)
 	if err != nil {
 		return reading{Text: text, Error: err.Error()}
 	}

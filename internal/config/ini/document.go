@@ -34,6 +34,8 @@ type Document struct {
 	only func(section string) bool
 	// admits filters the sections that have a "nodes" option. Nil keeps all of them.
 	admits Filter
+	// isStored is true if the files are copies of the kind that ParseStored reads.
+	isStored bool
 	// Included lists the files that were read because of [include], in order.
 	Included []string
 	// Skipped lists the include patterns that matched no file, and the files that could not be read.
@@ -96,7 +98,7 @@ func FromMap(sections map[string]map[string]string, pos Position) *Document {
 }
 
 func (d *Document) add(name, text string) error {
-	text, err := decode(name, text)
+	text, err := decode(name, text, d.isStored)
 	if err != nil {
 		return err
 	}

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
 	utf "golang.org/x/text/encoding/unicode"
+
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // Written is a lossless representation of a configuration file, for editing. Unlike a Document, it preserves
@@ -20,11 +20,9 @@ type Written struct {
 
 	// wide is the UTF-16 encoding of the file, or nil if the file is not in UTF-16.
 	wide encoding.Encoding
-	// page is the legacy code page of the file's comments, or nil for UTF-8.
-	page encoding.Encoding
 }
 
-// Line is one line of a file. Code and Comment together are its text, in UTF-8.
+// Line is one line of a file. Code and Comment together are its text, with U+FFFD for bytes that are not UTF-8.
 type Line struct {
 	Code, Comment string
 	Header        bool
@@ -43,24 +41,27 @@ type Span struct {
 	From, To int
 }
 
-// ReadWritten splits a file into lines and sections. It tolerates lines with syntax errors.
+// ReadWritten splits a file into lines and sections. It tolerates lines with syntax errors, and all that ParseStored
+// tolerates.
 func ReadWritten(data []byte) (*Written, error) {
-	w, text := &Written{}, string(data)
-	if order, wide := utf16Order(text); wide {
-		w.wide = utf.UTF16(order, utf.IgnoreBOM)
+	w, text := &Written{}, addMissingMark(string(data))
+	switch {
+	case strings.HasPrefix(text, littleEndianMark):
+		w.wide = utf.UTF16(utf.LittleEndian, utf.UseBOM)
+	case strings.HasPrefix(text, bigEndianMark):
+		w.wide = utf.UTF16(utf.BigEndian, utf.UseBOM)
+	}
+	if w.wide != nil { // In UTF-8, each line keeps its own mark.
 		var err error
-		text, err = w.wide.NewDecoder().String(text)
-		if err != nil || strings.ContainsRune(text, utf8.RuneError) {
+		text, err = textfile.Decode("", text)
+		if errors.Is(err, textfile.ErrDamaged) {
 			return nil, errors.New("it begins as UTF-16, but is damaged: save it as UTF-8")
 		}
-	}
-	if !utf8.ValidString(text) {
-		w.page = likelyPage(text)
 	}
 	l := &lexer{doc: &Document{only: func(string) bool { return false }}}
 	for text != "" {
 		var line Line
-		line, text = w.cutLine(text)
+		line, text = cutLine(text)
 		w.Lines = append(w.Lines, line)
 		w.classify(l)
 	}
@@ -77,18 +78,7 @@ func ReadWritten(data []byte) (*Written, error) {
 	return w, nil
 }
 
-// likelyPage guesses the code page of a text that is not UTF-8. It falls back to Latin-1, which can decode any
-// bytes.
-func likelyPage(text string) encoding.Encoding {
-	for _, c := range codePages {
-		if all, err := c.page.NewDecoder().String(text); err == nil && c.isPlausible(all) {
-			return c.page
-		}
-	}
-	return charmap.ISO8859_1
-}
-
-func (w *Written) cutLine(text string) (line Line, rest string) {
+func cutLine(text string) (line Line, rest string) {
 	if strings.HasPrefix(text, byteOrderMark) {
 		line.mark = byteOrderMark
 		text = text[len(byteOrderMark):]
@@ -101,13 +91,7 @@ func (w *Written) cutLine(text string) (line Line, rest string) {
 			line.end = "\r\n"
 		}
 	}
-	line.Code, line.Comment = cutComment(line.raw)
-	for _, part := range []*string{&line.Code, &line.Comment} {
-		if !utf8.ValidString(*part) {
-			// The decoder replaces invalid bytes instead of failing.
-			*part, _ = w.page.NewDecoder().String(*part)
-		}
-	}
+	line.Code, line.Comment = cutComment(strings.ToValidUTF8(line.raw, "\ufffd"))
 	return line, text[len(line.raw)+len(line.end):]
 }
 
@@ -136,7 +120,6 @@ func (w *Written) classify(l *lexer) {
 		l.section = name
 		l.current = nil
 		w.Sections = append(w.Sections, Span{Name: name, From: n - 1})
-	// The lexer gets the decoded text, because in some code pages "]" can be the second byte of a character.
 	case !l.parseLine(line.Code+line.Comment, n):
 		return
 	case len(l.bad) == bad:
@@ -158,8 +141,7 @@ func (w *Written) Text(s Span) string {
 }
 
 // Replace returns the file's bytes with the span replaced by text. Unchanged lines keep their original bytes.
-// New lines use the line ending of the file's first line, and new comments use the file's code page if it can
-// encode them.
+// New lines use the line ending of the file's first line.
 func (w *Written) Replace(s Span, text string) ([]byte, error) {
 	end := "\n"
 	if len(w.Lines) > 0 {
@@ -167,11 +149,8 @@ func (w *Written) Replace(s Span, text string) ([]byte, error) {
 	}
 	old := map[string][]Line{}
 	for _, line := range w.Lines[s.From:s.To] {
-		// Original bytes are reused only if the part before the comment is valid UTF-8, which the daemon
-		// requires.
-		if shown := line.Code + line.Comment; strings.HasPrefix(line.raw, line.Code) {
-			old[shown] = append(old[shown], Line{raw: line.raw, end: cmp.Or(line.end, end)})
-		}
+		shown := line.Code + line.Comment
+		old[shown] = append(old[shown], Line{raw: line.raw, end: cmp.Or(line.end, end)})
 	}
 	var fresh []Line
 	for shown := range strings.Lines(universalNewlines(text)) {
@@ -180,7 +159,7 @@ func (w *Written) Replace(s Span, text string) ([]byte, error) {
 			fresh = append(fresh, same[0])
 			old[shown] = same[1:]
 		} else {
-			fresh = append(fresh, Line{raw: w.encode(shown), end: end})
+			fresh = append(fresh, Line{raw: shown, end: end})
 		}
 	}
 	if s.From < s.To {
@@ -197,15 +176,4 @@ func (w *Written) Replace(s Span, text string) ([]byte, error) {
 		return w.wide.NewEncoder().Bytes(data)
 	}
 	return data, nil
-}
-
-// encode returns the bytes of a new line. Only its comment is converted to the file's code page.
-func (w *Written) encode(line string) string {
-	if w.page != nil {
-		code, comment := cutComment(line)
-		if encoded, err := w.page.NewEncoder().String(comment); err == nil {
-			return code + encoded
-		}
-	}
-	return line
 }

@@ -16,9 +16,9 @@ func TestReplaceKeepsOtherBytes(t *testing.T) {
 		{"mixed line ends", "[a]\r\nx=1\ny=1\r[b]\r\n", "[a]\nx=1\ny=1\n", "[a]\nx=1\nz=1\ny=1\n",
 			"[a]\r\nx=1\nz=1\r\ny=1\r[b]\r\n"},
 		{"no last line end", "\ufeff[a]\nx=1", "[a]\nx=1\n", "[a]\nx=1\ny=2\n", "\ufeff[a]\nx=1\ny=2"},
-		{"Latin-1", "[a]\nx=1 ; f\xfcr\n[b]\n;\xe4", "[a]\nx=1 ; für\n", "[a]\nx=é ; für\n",
-			"[a]\nx=é ; f\xfcr\n[b]\n;\xe4"},
-		{"Latin-1 in a value", "[a]\nx=f\xfcr\n", "[a]\nx=für\n", "[a]\nx=für\n", "[a]\nx=für\n"},
+		{"Latin-1", "[a]\nx=1 ; f\xfcr\n[b]\n;\xe4", "[a]\nx=1 ; f\ufffdr\n", "[a]\nx=1 ; f\ufffdr\ny=é ; für\n",
+			"[a]\nx=1 ; f\xfcr\ny=é ; für\n[b]\n;\xe4"},
+		{"Latin-1 in a value", "[a]\nx=f\xfcr\n", "[a]\nx=f\ufffdr\n", "[a]\nx=f\ufffdr\n", "[a]\nx=f\xfcr\n"},
 		{"UTF-16", wide("[a]\r\nx=1\r\n[b]"), "[a]\nx=1\n", "[a]\nx=2\n", wide("[a]\r\nx=2\r\n[b]")},
 		{"bad lines", "oops\n[a]\noops\n=1\n", "[a]\noops\n=1\n", "[a]\n", "oops\n[a]\n"},
 	} {

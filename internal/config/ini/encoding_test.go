@@ -7,9 +7,6 @@ import (
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/japanese"
-	"golang.org/x/text/encoding/korean"
-	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 )
 
@@ -33,8 +30,7 @@ func TestCertainEncodings(t *testing.T) {
 		"CR":                     strings.ReplaceAll(text, "\n", "\r"),
 		"UTF-16LE with mark":     encode(t, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), text),
 		"UTF-16BE with mark":     encode(t, unicode.UTF16(unicode.BigEndian, unicode.UseBOM), text),
-		"UTF-16LE":               encode(t, unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), text),
-		"UTF-16BE":               encode(t, unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), text),
+		"zero byte in a comment": "; \x00\n" + text,
 		"code page in a comment": "; caf\xe9 \xe0 # c\n" + text + "z=1 # \xff\n",
 	} {
 		d, err := Parse("f", file)
@@ -48,44 +44,42 @@ func TestCertainEncodings(t *testing.T) {
 	}
 }
 
-// TestCodePages checks that the error message names the correct code page.
-func TestCodePages(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		page encoding.Encoding
-		text string
+func TestFilesThatAreNotText(t *testing.T) {
+	const text = "[a]\nx=příliš\n"
+	for _, test := range []struct {
+		name, file string
+		line       int
+		want       string
 	}{
-		{"windows-1252", charmap.Windows1252, "/srv/Société Générale/été.sh"},
-		{"windows-1252", charmap.Windows1252, "/srv/müller & söhne – Größe"},
-		{"windows-1252", charmap.Windows1252, "echo “não há opções”"},
-		{"windows-1252", charmap.Windows1252, "/srv/Ándale/Über"},
-		{"windows-1250", charmap.Windows1250, "/srv/łódź/żółw"},
-		{"windows-1250", charmap.Windows1250, "/srv/příšerně"},
-		{"windows-1251", charmap.Windows1251, "/srv/Отчёты/привет.sh"},
-		{"cp932", japanese.ShiftJIS, "/srv/日本語のファイル.sh"},
-		{"cp932", japanese.ShiftJIS, "/srv/データ"},
-		{"cp949", korean.EUCKR, "/srv/한국어/보고서"},
-		{"gbk", simplifiedchinese.GBK, "/srv/中文报告/服务"},
+		{"code page", encode(t, charmap.Windows1250, text), 2,
+			"'utf-8' codec can't decode byte 0xf8 in position 7 (file: 'f', line: 2): save the file as UTF-8"},
+		{"UTF-16LE", encode(t, unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), text), 1, "has a zero byte"},
+		{"UTF-16BE", encode(t, unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), text), 1, "has a zero byte"},
+		{"zero byte", "[a] ; \x00\nx=\x00\n", 2, "has a zero byte"},
+		{"damaged", "\xff\xfe[\x00\n\x00a", 2, "is damaged: save the file as UTF-8 (file: 'f', line: 2)"},
 	} {
-		_, err := Parse("dir/f.conf", encode(t, c.page, "[a]\nx="+c.text+"\n"))
-		var bad *EncodingError
-		if !errors.As(err, &bad) || bad.Pos != (Position{"dir/f.conf", 2}) {
-			t.Errorf("%s: %v", c.text, err)
-			continue
-		}
-		want := ": in " + c.name + " the line is 'x=" + c.text + "'; if that is right, use the output of: iconv -f " +
-			c.name + " -t utf-8 dir/f.conf"
-		if !strings.HasPrefix(err.Error(), "'utf-8' codec can't decode byte 0x") ||
-			!strings.HasSuffix(err.Error(), want) {
-			t.Errorf("got %v\nwant …%s", err, want)
+		_, err := Parse("f", test.file)
+		bad, ok := errors.AsType[*EncodingError](err)
+		if !ok || bad.Pos != (Position{"f", test.line}) || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: got %v, want %q in line %d", test.name, err, test.want, test.line)
 		}
 	}
-	for text, want := range map[string]string{
-		"[a]\nx=\xff\xff\xff\xffa\n": "(file: 'f', line: 2): save the file as UTF-8",
-		"\xff\xfe[\x00a":             "'f' begins as UTF-16, but is damaged: save it as UTF-8",
+}
+
+func TestParseStored(t *testing.T) {
+	const text = "; café\n[a]\nx=привет\ny=\x00\n"
+	for _, e := range []encoding.Encoding{
+		encoding.Nop,
+		unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
+		unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	} {
-		if _, err := Parse("f", text); err == nil || !strings.HasSuffix(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
+		d, err := ParseStored("f", encode(t, e, text))
+		if err != nil {
+			t.Fatalf("%v: %v", e, err)
+		}
+		if v, _ := d.Lookup("a", "x"); v.Text != "привет" {
+			t.Errorf("%v: x is %q", e, v.Text)
 		}
 	}
 }

@@ -14,7 +14,7 @@ const (
 	KindBadFormat
 	// KindUnknownVariable means that a placeholder names an undefined variable, which is in Error.Subject.
 	KindUnknownVariable
-	// KindWithheldVariable means that an app's placeholder names a credential of the node. The text quotes no value.
+	// KindWithheldVariable means that an app's placeholder names a withheld variable. The text quotes no value.
 	KindWithheldVariable
 	KindBadEnvironment
 	KindUnclosedQuote
@@ -47,6 +47,8 @@ const (
 	KindUnknownOption
 	KindUnknownSection
 	KindUnknownExtension
+	// KindUndefinedDependency means that a dependency matches no process of this node, but may match one of another.
+	KindUndefinedDependency
 )
 
 // Error is a configuration error with a machine-readable kind.

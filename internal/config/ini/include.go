@@ -25,6 +25,8 @@ type Loader struct {
 	// Draft holds file contents that take precedence over the files on disk.
 	Draft  Draft
 	Admits Filter
+	// IsStored makes LoadFiles read the files as ParseStored does.
+	IsStored bool
 }
 
 func (l Loader) read(path string) ([]byte, error) {

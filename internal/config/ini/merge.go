@@ -30,6 +30,7 @@ func (f Filter) rejectedHeaders(file, text string) map[int]bool {
 func (l Loader) LoadFiles(paths []string) (*Document, error) {
 	d := newDocument()
 	d.admits = l.Admits
+	d.isStored = l.IsStored
 	var errs []error
 	for _, path := range paths {
 		text, err := l.read(path)

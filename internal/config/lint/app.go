@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -52,7 +51,7 @@ func CheckApp(ctx context.Context, app App, m Machine) []Finding {
 	if app.Text == nil {
 		app.Text = s.read(file, maxFile)
 	}
-	s.files[file] = strings.Split(string(app.Text), "\n")
+	s.files[file] = splitLines(app.Text)
 	s.Files = appHostFiles{app: app.Local, mayChange: s.hasSetupCommand()}
 	s.isForApp = true
 	s.vars["ENV_"+process.ReleaseVariable] = "1"

@@ -10,10 +10,12 @@ func TestCheckEnvFiles(t *testing.T) {
 		{name: "plain", option: "env_files", text: "A=hunter2\nB='${A}'\n"},
 		{name: "unreadable", option: "env_files", text: "A=1\nhunter2\n", level: "WARN", want: ":2: the line is not"},
 		{name: "alias", option: "envFiles", text: "A='hunter2\n", level: "WARN", want: ":1: the value has no closing"},
-		{name: "changed", option: "env_files", text: "A=hunter2 # b\n", level: "INFO", want: ":1: earlier releases"},
 		{name: "reference", option: "env_files", text: "A=${hunter2}\n", level: "INFO",
 			want: ":1: the daemon does not"},
-		{name: "UTF-16", option: "env_files", text: "A\x00=\x00", level: "WARN", want: " has a zero byte"},
+		{name: "UTF-16", option: "env_files", text: "\xff\xfeA\x00=\x00"},
+		{name: "no mark", option: "env_files", text: "A\x00=\x00", level: "WARN", want: ":1: the line has a zero byte"},
+		{name: "code page", option: "env_files", text: "#\xe9\nA=1 #\xe9\nB=hunter2\xe9", level: "WARN",
+			want: ":3: the line is not UTF-8"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			m := machine(map[string]string{"/srv/env": test.text})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/supervisor/executable"
 )
 
@@ -36,7 +37,8 @@ func (p *program) checkExecutable() {
 	case info.IsDir():
 		p.warn(p.key, "%s is a directory: write the path of the program in it", file)
 	case info.Mode()&0o111 == 0:
-		p.warn(p.key, "%s is not executable: run chmod +x %s, or write its interpreter before it", file, file)
+		p.warn(p.key, "%s is not executable: run chmod +x %s, or write its interpreter before it", file,
+			shellword.Quote(file))
 	case p.findInaccessible(file) != "":
 		p.warn(p.key, "user %s may not execute %s, because of the permissions of %s: change them, or the user",
 			p.user.name, file, p.findInaccessible(file))

@@ -110,6 +110,14 @@ func TestOptionsAreKnown(t *testing.T) {
 	}
 }
 
+func TestAnnotationIsNoTypo(t *testing.T) {
+	for key, want := range map[string]string{"comment": "", "notes": "", "owner": "", "node": "write nodes"} {
+		if got := suggestOption("program:x", key); got != want {
+			t.Errorf("%s: got %q, want %q", key, got, want)
+		}
+	}
+}
+
 func TestMisplacedOptionOfProgram(t *testing.T) {
 	for _, tt := range []struct{ section, key, want string }{
 		{section: "app:x", key: "memory_max", want: "it belongs to [program:x]"},

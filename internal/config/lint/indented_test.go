@@ -14,6 +14,7 @@ func TestMistypedLines(t *testing.T) {
 	)
 	tests := []struct{ name, text, want string }{
 		{name: "after command", text: program + environment, want: "environment continues the value of command"},
+		{name: "CR as line end", text: "[program:p]\rcommand=cat\r" + environment, want: "environment continues"},
 		{name: "after a path", text: program + "directory=/srv\n" + environment, want: "the value of directory"},
 		{name: "after a number", text: program + "priority=1\n\n  user : bob\n", want: "user continues"},
 		{name: "after environment", text: program + "environment=A=1\n  user=bob\n", want: "user continues"},

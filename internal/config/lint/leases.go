@@ -74,16 +74,16 @@ func (c *leaseChecker) checkGroup(group config.Group) {
 
 // checkStop warns if the end of the lease would cut the stop of a process short, or would leave its work running.
 func (c *leaseChecker) checkStop(spec *process.Spec) {
-	limit := c.cfg.Supvisors.StopTimeWithoutLease(spec, c.cfg.Supvisors.LeaseDuration())
+	limit := config.StopTimeWithoutLease(spec, c.cfg.Supvisors.LeaseDuration())
 	if _, isSet := c.locate(spec, "stopwaitsecs"); isSet && process.Seconds(spec.StopWaitSecs) > limit {
 		c.warn(spec, "stopwaitsecs", "%d s is longer than the lease allows. If the node cannot renew it, the "+
-			"program has %g s to stop. Lower stopwaitsecs, or %s.",
-			spec.StopWaitSecs, limit.Seconds(), config.RaiseLeaseAdvice)
+			"program has %.3g s to stop. Lower stopwaitsecs, or raise ownership_lease.",
+			spec.StopWaitSecs, limit.Seconds())
 	}
 	if share := spec.PreStopTimeWithin(limit); spec.Hooks[process.PreStop] != "" && spec.HookTimeout > share {
 		c.warn(spec, "pre_stop", "its hook_timeout of %g s is longer than the lease allows. If the node cannot "+
-			"renew it, the command is killed after %g s. Lower hook_timeout, or %s.",
-			spec.HookTimeout.Seconds(), share.Seconds(), config.RaiseLeaseAdvice)
+			"renew it, the command is killed after %g s. Lower hook_timeout, or raise ownership_lease.",
+			spec.HookTimeout.Seconds(), share.Seconds())
 	}
 	if match := delegatingCommand().FindStringSubmatch(spec.Command); match != nil {
 		c.warn(spec, "command", "the process that %s starts is not a descendant of the program, so it can outlive "+
@@ -92,16 +92,9 @@ func (c *leaseChecker) checkStop(spec *process.Spec) {
 }
 
 func (c *leaseChecker) checkOverlap(spec *process.Spec) {
-	switch {
-	case spec.Overlap != process.OverlapAllow:
-	case spec.Replica != nil:
+	if spec.Overlap == process.OverlapAllow {
 		c.warn(spec, "overlap", "overlap=allow does not work under the lease of %s, so runs that overlap "+
-			"are skipped: "+
-			"use overlap=wait or skip", spec.Namespec())
-	default:
-		c.warn(spec, "overlap", "overlap=allow does not work under the partition_policy QUORUM of %s, so runs "+
-			"that overlap "+
-			"are skipped: use overlap=wait or skip, or remove the rule", spec.Namespec())
+			"are skipped: use overlap=wait or skip", spec.Namespec())
 	}
 }
 

@@ -11,10 +11,11 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// checkHooks lints the commands of hooks and health checks, which are the options that hook_timeout,
-// alive_timeout or takeover_timeout applies to. A health check may be a URL instead of a command.
+// checkHooks lints the commands of hooks, migrations and health checks, which are the options that hook_timeout,
+// prepare_timeout, alive_timeout or takeover_timeout applies to. A health check may be a URL instead of a command.
 func checkHooks(p *program) {
 	for _, key := range slices.Concat(config.Prerequisites(p.name, "hook_timeout"),
+		config.Prerequisites(p.name, "prepare_timeout"),
 		config.Prerequisites(p.name, "alive_timeout"), config.Prerequisites(p.name, "takeover_timeout")) {
 		hook := *p
 		hook.selectCommand(key)

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -70,7 +69,7 @@ func Check(ctx context.Context, doc *ini.Document, here string, m Machine) []Fin
 func CheckSection(doc *ini.Document, here string, m Machine, draft ini.Draft, section string) []Finding {
 	s := newSource(doc, here, m)
 	for file, data := range draft {
-		s.files[file] = strings.Split(string(data), "\n")
+		s.files[file] = splitLines(data)
 	}
 	s.checkPrograms(func(name string) bool { return name == section })
 	s.section(section).checkIndentation()

@@ -8,14 +8,12 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // checkLogins finds ports without a login, and passwords that other users can read.
 func checkLogins(_ context.Context, s *source) {
 	users := s.doc.Has("proxy_login")
-	if users {
-		s.section("proxy_login").checkProxyLogin()
-	}
 	for _, name := range s.doc.Sections() {
 		user, ok := strings.CutPrefix(name, "user:")
 		if !ok {
@@ -30,7 +28,10 @@ func checkLogins(_ context.Context, s *source) {
 		}
 	}
 	for _, e := range s.servers() {
-		tokens, _ := e.option("tokens_only")
+		tokens, isWritten := e.option("tokens_only")
+		if !isWritten {
+			tokens, _ = s.section("rpcinterface:supvisors").option("cluster_identity")
+		}
 		isTokensOnly, _ := ini.Bool(tokens.Text)
 		if _, protected := e.option("username"); e.path != "" || protected || users || isTokensOnly {
 			continue
@@ -56,14 +57,6 @@ func checkLogins(_ context.Context, s *source) {
 	s.checkReadableSecrets()
 }
 
-// checkProxyLogin warns about a [proxy_login] section that trusts an address alone.
-func (s *section) checkProxyLogin() {
-	if _, given := s.option("secret_file"); !given {
-		s.warn("trusted", "every process at a trusted address can claim any user name: set secret_file, "+
-			"and let the proxy send its content as Proxy-Secret")
-	}
-}
-
 // secrets lists the options whose values are secret.
 var secrets = []string{"password", "read_only_password", "cluster_secret"}
 
@@ -83,7 +76,7 @@ func (s *source) checkReadableSecrets() {
 			}
 			if info, err := s.stat(file); err == nil && info.Mode()&0o004 != 0 {
 				reported[v.Pos.File] = true
-				sec.note(key, "every user of this machine can read it: run chmod o-r %s", file)
+				sec.note(key, "every user of this machine can read it: run chmod o-r %s", shellword.Quote(file))
 			}
 		}
 	}

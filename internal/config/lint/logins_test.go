@@ -7,6 +7,7 @@ import (
 
 func TestLogins(t *testing.T) {
 	const open, user = "every client that reaches this port may do everything", "[user:a]\npassword=$2b$10$x\n"
+	const secured = "[rpcinterface:supvisors]\ncluster_identity=true"
 	for _, tt := range []struct {
 		name, conf string
 		want       []string
@@ -17,6 +18,9 @@ func TestLogins(t *testing.T) {
 		{"public", "[inet_http_server]\nport=198.51.100.7:1", []string{"WARN 2: [inet_http_server] port: " + open}},
 		{"with a login", "[inet_http_server]\nport=198.51.100.7:1\nusername=a\npassword={SHA}b", nil},
 		{"with a user", user + "[inet_http_server]\nport=198.51.100.7:1", nil},
+		{"with certificates", "[inet_http_server]\nport=*:1\n" + secured, nil},
+		{"open on purpose", "[inet_http_server]\nport=*:1\ntokens_only=false\n" + secured,
+			[]string{"INFO 2: [inet_http_server] port: " + open}},
 		{"editing", "[supervisord]\nedit_programs=true\n[inet_http_server]\nport=127.0.0.1:1",
 			[]string{"WARN 2: [supervisord] edit_programs: editing stays off"}},
 		{"a socket", "[unix_http_server]\nfile=/run/sup.sock", nil},

@@ -80,8 +80,17 @@ var unsupportedOptions = map[string]string{
 	"groups": "the program has the groups of its user",
 }
 
+// annotations lists the words with which people annotate a section. They are no typos, even if they resemble an option.
+var annotations = []string{
+	"author", "comment", "comments", "contact", "description", "label", "labels", "note", "notes", "owner", "tag", "tags",
+	"team", "version",
+}
+
 // suggestOption returns a hint with the most likely correction of an unknown option, or "" if there is none.
 func suggestOption(section, key string) string {
+	if slices.Contains(annotations, key) {
+		return ""
+	}
 	kind := config.SectionKind(section)
 	known := config.KnownOptions()
 	key = strings.ReplaceAll(key, "-", "_")

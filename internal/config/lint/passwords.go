@@ -23,7 +23,7 @@ func Passwords(doc *ini.Document, set config.Set) (all []config.Problem) {
 				Section: section,
 				Key:     "environment",
 				Text: name + " looks like a password, and every node keeps the whole set: " +
-					"put it into a file on the node, and name the file in secret_env",
+					"store it with supervisorctl secret set, or name a file on the node in secret_env",
 			})
 		}
 	}

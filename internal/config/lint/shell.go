@@ -127,11 +127,7 @@ func (p *program) checkShellCommand() {
 		p.warn(p.key, "a pipeline cannot stop gracefully, because a signal that reaches the program also ends the "+
 			"other commands and breaks the pipe: run the program alone, and let the daemon log its output")
 	}
-	switch {
-	case !p.isMainCommand():
-	case script.EndsInBackground:
+	if p.isMainCommand() && script.EndsInBackground {
 		p.warn(p.key, backgroundMessage)
-	case p.app == nil && !script.ReplacesShell() && !p.is("stopasgroup", true) && !p.is("kill_tree", true):
-		p.note(p.key, "the stop signal reaches only the shell, and not its commands: set stopasgroup=true")
 	}
 }

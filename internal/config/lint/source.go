@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -248,8 +249,14 @@ func (p *program) getenv(name string) (value string, set bool) {
 func (s *source) lines(file string) []string {
 	lines, known := s.files[file]
 	if !known {
-		lines = strings.Split(string(s.read(file, maxFile)), "\n")
+		lines = splitLines(s.read(file, maxFile))
 		s.files[file] = lines
 	}
 	return lines
+}
+
+// splitLines returns the lines of a configuration file, numbered as the parser numbers them.
+func splitLines(data []byte) []string {
+	text, _ := textfile.Decode("", string(data)) // The parser reports a file that is not text.
+	return strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+	"unicode/utf8"
 )
 
 const resetColours = "\x1b[0m"
@@ -13,18 +14,36 @@ const resetColours = "\x1b[0m"
 // Sanitize replaces control characters, except tabs, and Unicode bidirectional controls with visible escapes such
 // as \x1b. Untrusted text can then be printed on a terminal safely.
 func Sanitize(text string) string {
+	if isPrintableASCII(text) {
+		return text
+	}
+	text = strings.ToValidUTF8(text, "\uFFFD")
 	var b strings.Builder
-	for _, r := range strings.ToValidUTF8(text, "\uFFFD") {
+	copied := 0
+	for i, r := range text {
+		var escape string
 		switch {
-		case unicode.Is(unicode.Bidi_Control, r):
-			fmt.Fprintf(&b, `\u%04x`, r)
+		case r > unicode.MaxLatin1 && unicode.Is(unicode.Bidi_Control, r):
+			escape = fmt.Sprintf(`\u%04x`, r)
 		case r != '\t' && unicode.IsControl(r):
-			fmt.Fprintf(&b, `\x%02x`, r)
+			escape = fmt.Sprintf(`\x%02x`, r)
 		default:
-			b.WriteRune(r)
+			continue
+		}
+		b.WriteString(text[copied:i])
+		b.WriteString(escape)
+		copied = i + utf8.RuneLen(r)
+	}
+	return b.String() + text[copied:]
+}
+
+func isPrintableASCII(text string) bool {
+	for i := range len(text) {
+		if text[i] < ' ' || text[i] > '~' {
+			return false
 		}
 	}
-	return b.String()
+	return true
 }
 
 // SanitizeLines is like Sanitize, but keeps line feeds and carriage returns.

@@ -2,21 +2,9 @@ package console
 
 import (
 	"strings"
-	"unicode"
 
 	"github.com/charmbracelet/x/ansi"
 )
-
-// QuoteWord returns a name or a path as one word for a shell. It adds quotes only if they are necessary.
-func QuoteWord(word string) string {
-	isSpecial := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("%+,-./:=@_", r)
-	}
-	if word != "" && !strings.ContainsFunc(word, isSpecial) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
 
 // WrapWords fills lines of the given width with words. The first line begins with first, and the others with rest.
 // Unlike ansi.Wrap, it does not break at hyphens, so that names and flags can be copied. A long word such as a URL may

@@ -65,10 +65,7 @@ func (v *View) Heading() string {
 	}
 	done := 0
 	for _, r := range v.rows {
-		switch {
-		case r.State == "failed", r.State == "rolling_back": // An older daemon reports no phase.
-			return headings[ops.PhaseRollingBack]
-		case labels[r.State].urgency == succeeded:
+		if labels[r.State].urgency == succeeded {
 			done++
 		}
 	}

@@ -11,15 +11,13 @@ import (
 
 // Progress is one state of a roll-out, as the daemon reports it.
 type Progress struct {
-	// Phase and Nodes are empty if the daemon is too old to report them. Phase is also empty after the end.
+	// Phase is empty after the end.
 	Phase ops.RolloutPhase
 	Nodes []Node
 	// NewLines holds the progress lines that no earlier Progress has had.
 	NewLines []string
-	// Notes holds the typed form of all progress lines so far. An older daemon sends none.
+	// Notes holds the typed form of all progress lines so far.
 	Notes []progress.Note
-	// Cause is the line that says why the roll-out has failed, or "".
-	Cause string
 }
 
 // Node is an element of the member "progress" of a roll-out.
@@ -60,8 +58,8 @@ func (v *View) Update(p Progress) (texts []string) {
 	}
 	for _, line := range p.NewLines {
 		note := notes[line]
-		if note.Kind == "" {
-			note = parseLine(line, p.Cause)
+		if note.Kind == "" { // An earlier release has stored the line without its facts.
+			note = progress.Message(line)
 		}
 		r := v.findRow(note.Node)
 		isInTable := r != nil && r.addNote(note)

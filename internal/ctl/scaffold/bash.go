@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // bashCommands is a regular expression for the builtins and keywords that dash lacks, or that do more in bash.
@@ -24,7 +24,7 @@ var bashFeatures = []string{
 // runInBash returns a command for /bin/sh that runs a line in bash.
 func (d *draft) runInBash(line string) string {
 	d.requireTools("bash")
-	return "bash -c " + console.QuoteWord(line)
+	return "bash -c " + shellword.Quote(line)
 }
 
 // mayNeedBash reports whether a line of a Procfile may mean something else to /bin/sh than to bash, which Heroku uses.

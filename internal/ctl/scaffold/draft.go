@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
@@ -184,7 +184,7 @@ func (d *draft) describeProgram(p program) {
 		name := d.report.App + ":" + p.name
 		d.assume("The program %s has replicas=0, so it does not start. To keep it running: supervisorctl scale %s=1",
 			p.name, name)
-		d.assume("To run %s once: supervisorctl run %s -- sh -c %s", p.name, d.report.App, console.QuoteWord(p.command))
+		d.assume("To run %s once: supervisorctl run %s -- sh -c %s", p.name, d.report.App, shellword.Quote(p.command))
 	default:
 		d.assume("The program %s starts with: %s", p.name, p.command)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 const elfMagic = "\x7fELF"
@@ -28,19 +28,19 @@ func configureGo(d *draft) {
 		for i, line := range d.procfile {
 			// Heroku has the built binaries in PATH.
 			if strings.Fields(line.command)[0] == name {
-				d.procfile[i].command = console.QuoteWord("./"+binary) + strings.TrimPrefix(line.command, name)
+				d.procfile[i].command = shellword.Quote("./"+binary) + strings.TrimPrefix(line.command, name)
 			}
 		}
 		d.addTask("Build the Procfile's binaries for the hosts before each deploy, with %s.", build)
 		return
 	}
-	d.proposeProgram(webProgram, console.QuoteWord("./"+binary))
+	d.proposeProgram(webProgram, shellword.Quote("./"+binary))
 	if !p.mentions(`"PORT\b`, "*.go", "*/*.go", "*/*/*.go") {
 		d.addTask("%s does not seem to read PORT. In the option command, add a flag to listen on $PORT.", name)
 	}
 	d.restored = append(d.restored, makePattern(binary))
 	d.addTask("Build the binary before each deploy, with GOARCH if the hosts have another processor: %s -o %s %s",
-		build, console.QuoteWord(binary), console.QuoteWord(source))
+		build, shellword.Quote(binary), shellword.Quote(source))
 }
 
 // findMainPackage returns the package that most likely is the server, and the name that go build gives its binary.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/lib/gitignore"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // maxSharedPaths is the limit of the option shared.
@@ -24,8 +24,27 @@ var dependencyFiles = []string{
 	"package.json", "Gemfile", "go.mod", "composer.json", "requirements.txt", "pyproject.toml", "Pipfile",
 }
 
-// multiProcessStacks lists the stacks whose apps are built to run several processes on the same data.
-var multiProcessStacks = []string{"Django", "Rails", "Flask", "FastAPI", "PHP"}
+// databaseStacks lists the stacks whose apps keep their records in a database, and not in the memory of a process.
+var databaseStacks = []string{"Django", "Rails", "PHP"}
+
+// databasePackages has a row for each language in which the dependencies show that an app has a database. The expression
+// matches the drivers and ORMs.
+var databasePackages = []struct {
+	manifests  []string
+	expression string
+}{
+	{pythonManifests, `(?i)^[^#\n]*\b(sqlalchemy|sqlmodel|peewee|pony|tortoise-orm|psycopg2?|asyncpg|pg8000|pymysql|` +
+		`mysqlclient|mysql-connector|aiomysql|asyncmy|mariadb|aiosqlite|pymongo|mongoengine|motor|beanie)\b`},
+	{[]string{"package.json"}, `"(pg|postgres|mysql2?|mariadb|sqlite3|better-sqlite3|mongodb|mongoose|@prisma/client|` +
+		`sequelize|typeorm|knex|kysely|drizzle-orm|@mikro-orm/core)"\s*:`},
+	{[]string{"Gemfile"}, `^\s*gem\s+["'](activerecord|sinatra-activerecord|sequel|pg|mysql2|trilogy|sqlite3|mongoid)["']`},
+	{[]string{"go.mod"}, `(jackc/pgx|lib/pq|go-sql-driver/mysql|go-sqlite3|modernc\.org/sqlite|gorm\.io/gorm|` +
+		`mongo-driver)\S* \S+\s*$`}, // An indirect dependency has a comment after its version.
+}
+
+// sharingMaxPerNode is the max_per_node of apps with a database. Any value above 1 allows a spare, and this one leaves
+// room to scale.
+const sharingMaxPerNode = "8"
 
 // protectLocalFiles keeps passwords and local databases out of the upload, whatever .gitignore says, and keeps the
 // hosts' data across deploys.
@@ -50,20 +69,16 @@ func (d *draft) protectLocalFiles() {
 	if d.isSticky {
 		d.assume("The app may keep data on its host, so it runs on one host. To spread it, set sticky=false.")
 	}
-	if d.isSticky && d.mayNeedSingleWebProcess() {
-		d.assume("Two processes of web could overwrite each other's data, so a deploy stops the old process first. " +
-			"If they can share the data, remove max_per_node=1.")
-	} else if len(d.domains) > 0 && d.mayNeedSingleWebProcess() {
-		d.assume("web keeps no data in files, so a deploy runs it twice. Otherwise set max_per_node=1 in [program:web].")
-	}
 }
 
-// mayNeedSingleWebProcess reports whether web must do without a spare if it has data. A server that keeps its state in
-// memory would overwrite the spare's files, and a server that locks its data cannot start twice.
-func (d *draft) mayNeedSingleWebProcess() bool {
-	web := indexOf(d.programs, webProgram)
-	isMultiProcess := func(source string) bool { return slices.Contains(multiProcessStacks, source) }
-	return web >= 0 && d.programs[web].static == "" && !slices.ContainsFunc(d.report.Sources, isMultiProcess)
+// keepsRecordsInDatabase reports whether several processes of web can share the app's data.
+func (d *draft) keepsRecordsInDatabase() bool {
+	for _, packages := range databasePackages {
+		if d.project.mentions(packages.expression, packages.manifests...) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(d.report.Sources, func(source string) bool { return slices.Contains(databaseStacks, source) })
 }
 
 // nameOmittedVariables reports which variables of .env the imported file lacks. Many frameworks load both files,
@@ -77,7 +92,7 @@ func (d *draft) nameOmittedVariables(imported string) {
 	if len(omitted) > 0 {
 		d.addTask("%s lacks these variables of .env: %s. Add those that the hosts need, or first run: "+
 			"supervisorctl secret import %s %s",
-			imported, strings.Join(omitted, ", "), d.report.App, console.QuoteWord(p.pathOf(".env")))
+			imported, strings.Join(omitted, ", "), d.report.App, shellword.Quote(p.pathOf(".env")))
 	}
 }
 

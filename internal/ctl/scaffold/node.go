@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 const (
@@ -202,9 +202,9 @@ func proposeNodeServer(d *draft, manifest nodePackage, framework nodeFramework) 
 		d.useRow(framework.row)
 		d.proposeProgram(webProgram, manager.formatCommand(framework.server))
 	case file != "" && manager.runtime != "":
-		d.proposeProgram(webProgram, manager.runtime+" "+console.QuoteWord(file))
+		d.proposeProgram(webProgram, manager.runtime+" "+shellword.Quote(file))
 	case file != "":
-		d.proposeProgram(webProgram, manager.formatCommand("node "+console.QuoteWord(file)))
+		d.proposeProgram(webProgram, manager.formatCommand("node "+shellword.Quote(file)))
 	case framework.advice != "":
 		d.addTask("%s", framework.advice)
 	case framework.row != "":

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 var phpIndexFiles = []string{
@@ -131,7 +133,7 @@ func configureLaravel(d *draft) {
 	if database := findLaravelDatabase(p); database != "" {
 		// Laravel refuses a missing file, and Composer's scripts may already open it.
 		d.share(database)
-		d.prepare = slices.Insert(d.prepare, 0, "touch "+database)
+		d.prepare = slices.Insert(d.prepare, 0, "touch "+shellword.Quote(database))
 	}
 	d.prepare = append(d.prepare, "php artisan storage:link")
 	d.proposeMigration("php artisan migrate --force")

@@ -5,9 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 const (
@@ -75,7 +74,7 @@ func (d *draft) addProcfile() error {
 			name = lower
 		}
 		switch {
-		case !utf8.ValidString(line) || strings.ContainsRune(line, 0):
+		case strings.ContainsAny(line, "\x00\ufffd"): // U+FFFD also matches bytes that are not UTF-8.
 			return fmt.Errorf("%s: the line is not UTF-8 text: save the file as UTF-8", position)
 		case name == "" || strings.ContainsAny(written, " \t") || command == "" || command[0] == '#':
 			return fmt.Errorf("%s: the line is not NAME: COMMAND: write it like web: ./server, or remove it", position)
@@ -114,7 +113,7 @@ func (d *draft) joinReleaseSteps() {
 			if mayNeedBash(line) {
 				return d.runInBash(line)
 			}
-			return "sh -c " + console.QuoteWord(line)
+			return "sh -c " + shellword.Quote(line)
 		}
 		d.procfile[first].command = isolate(d.procfile[first].command) + " && " + isolate(d.procfile[second].command)
 		d.procfile = slices.Delete(d.procfile, second, second+1)

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // maxFileBytes limits how much of a file is read.
@@ -106,7 +107,8 @@ func (p *project) startsWith(name, magic string) bool {
 func (p *project) read(name string) string {
 	text, err := p.readHead(name, maxFileBytes)
 	p.fail(err)
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
+	text, _ = textfile.Decode(name, text) // Most callers only search for hints, and the others check what they use.
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 }
 
 // readJSON decodes a file into value, if the file exists.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 const (
@@ -100,7 +100,7 @@ func installPythonPackages(d *draft) {
 			// because pip would not put their commands into the virtual environment.
 			step += " --system-site-packages"
 		}
-		manifest := console.QuoteWord(d.project.find(manager.manifests...))
+		manifest := shellword.Quote(d.project.find(manager.manifests...))
 		d.prepare = append(d.prepare, strings.Replace(step, "MANIFEST", manifest, 1))
 	}
 	d.useRow(manager.row)
@@ -231,5 +231,5 @@ func proposeCelery(d *draft, python, site string, settings []string) {
 
 // formatModule returns the name of the Python module in a file, as a word for the shell.
 func formatModule(file string) string {
-	return console.QuoteWord(strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."))
+	return shellword.Quote(strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."))
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // pythonAppFiles lists the files that may create an app, with the likeliest first.
@@ -122,7 +122,7 @@ func configureFlask(d *draft) {
 		if app.isFactory {
 			target += "()"
 		}
-		target = console.QuoteWord(target)
+		target = shellword.Quote(target)
 		d.proposePythonServer("gunicorn", app.formatRoot()+python+" -m "+gunicornCommand+" "+target)
 		flask := app.formatRoot() + python + " -m flask --app " + target
 		if p.has("migrations/alembic.ini") {
@@ -150,7 +150,7 @@ func configureFastAPI(d *draft) {
 		if app.isFactory {
 			command += "--factory "
 		}
-		d.proposePythonServer("uvicorn", command+console.QuoteWord(app.module+":"+app.name))
+		d.proposePythonServer("uvicorn", command+shellword.Quote(app.module+":"+app.name))
 	}
 	buildAssets(d)
 	if d.project.has("alembic.ini") && d.proposeMigration(python+" -m alembic upgrade head") {

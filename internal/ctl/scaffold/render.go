@@ -70,9 +70,9 @@ func (d *draft) render() []byte {
 			f.addOption("environment", strings.Join(d.webEnvironment, ","), "")
 			f.addOption("port", "auto", "The server must listen on $PORT.")
 			f.addOption("domain", escapePercent(d.formatDomains()), "")
-			if d.isSticky && d.mayNeedSingleWebProcess() {
-				f.addOption("max_per_node", "1",
-					"Only one web process uses the data, so requests wait during a deploy. Remove this if two can share it.")
+			if d.keepsRecordsInDatabase() {
+				f.addOption("max_per_node", sharingMaxPerNode,
+					"A value above 1 lets a second process serve during a deploy, even if the app has data.")
 			}
 			if len(d.domains) == 0 {
 				f.addOption("ready_check", "tcp://127.0.0.1:%(port)d",

@@ -1,6 +1,6 @@
 package scaffold
 
-import "github.com/supvisors/supvisors/internal/ctl/console"
+import "github.com/supvisors/supvisors/internal/lib/shellword"
 
 // installGems uses the host's gems if they suffice. Otherwise it installs into the app's home, which the app's user
 // can write, and which outlives versions.
@@ -65,7 +65,7 @@ func configureRails(d *draft) {
 	}
 	if key := p.find("config/credentials/production.key", "config/master.key"); key != "" {
 		d.addTask("Store Rails' key, which is not uploaded: supervisorctl secret set %s RAILS_MASTER_KEY <%s",
-			d.report.App, console.QuoteWord(p.pathOf(key)))
+			d.report.App, shellword.Quote(p.pathOf(key)))
 	} else {
 		d.addTask("Set RAILS_MASTER_KEY or SECRET_KEY_BASE as a secret.")
 	}

@@ -302,21 +302,39 @@ func checkProjects(t *testing.T, projects map[string]projectTest) {
 
 func TestLocalDataIsProtected(t *testing.T) {
 	for name, test := range map[string]struct {
-		project  files
-		isSingle bool
+		project    files
+		sharesData bool
 	}{
-		"Procfile":    {project: files{"Procfile": "web: ./serve\nworker: ./work"}, isSingle: true},
-		"skeleton":    {project: files{}, isSingle: true},
-		"Node":        {project: files{"package.json": "{}", "server.js": ""}, isSingle: true},
-		"Go":          {project: files{"go.mod": "module shop", "main.go": "package main"}, isSingle: true},
-		"Rack":        {project: files{"config.ru": ""}, isSingle: true},
-		"Rails":       {project: files{"config.ru": "", "bin/rails": ""}},
-		"Django":      {project: files{"manage.py": managePy, "Procfile": "web: gunicorn site1.wsgi"}},
+		"Procfile":    {project: files{"Procfile": "web: ./serve\nworker: ./work"}},
+		"skeleton":    {project: files{}},
+		"Node":        {project: files{"package.json": "{}", "server.js": ""}},
+		"Go":          {project: files{"go.mod": "module shop", "main.go": "package main"}},
+		"Rack":        {project: files{"config.ru": ""}},
+		"Rails":       {project: files{"config.ru": "", "bin/rails": ""}, sharesData: true},
+		"Django":      {project: files{"manage.py": managePy, "Procfile": "web: gunicorn site1.wsgi"}, sharesData: true},
 		"Flask":       {project: files{"app.py": "app = Flask(__name__)"}},
 		"FastAPI":     {project: files{"app.py": "app = FastAPI()"}},
-		"PHP":         {project: files{"index.php": ""}},
+		"PHP":         {project: files{"index.php": ""}, sharesData: true},
 		"static site": {project: files{"index.html": ""}},
 		"only worker": {project: files{"Procfile": "worker: ./work"}},
+
+		"Flask with an ORM": {
+			project:    files{"app.py": "app = Flask(__name__)", "requirements.txt": "Flask\nFlask-SQLAlchemy==3.1"},
+			sharesData: true,
+		},
+		"Flask with a comment": {
+			project: files{"app.py": "app = Flask(__name__)", "requirements.txt": "Flask # without psycopg2"},
+		},
+		"FastAPI with a driver": {
+			project:    files{"app.py": "app = FastAPI()", "pyproject.toml": `dependencies = ["fastapi", "psycopg[binary]"]`},
+			sharesData: true,
+		},
+		"Node with a driver": {project: files{"package.json": `{"dependencies": {"pg": "8"}}`, "server.js": ""}, sharesData: true},
+		"Rack with an ORM":   {project: files{"config.ru": "", "Gemfile": "gem 'sequel'"}, sharesData: true},
+		"Go with a driver": {
+			project:    files{"go.mod": "module shop\nrequire github.com/jackc/pgx/v5 v5.7.0\n", "main.go": "package main"},
+			sharesData: true,
+		},
 	} {
 		for _, hasData := range []bool{false, true} {
 			if hasData {
@@ -333,8 +351,8 @@ func TestLocalDataIsProtected(t *testing.T) {
 				}
 			}
 			limit := ""
-			if hasData && test.isSingle {
-				limit = "1"
+			if test.sharesData {
+				limit = "8"
 			}
 			expect("program:web", "max_per_node", limit)
 			expect("program:worker", "max_per_node", "")
@@ -368,7 +386,7 @@ func TestCommandsKeepTheirMeaning(t *testing.T) {
 func FuzzEscapeCommand(f *testing.F) {
 	f.Add(`a ; "b #c" 5% # d`)
 	f.Fuzz(func(t *testing.T, line string) {
-		if strings.ContainsAny(line, "\r\n") || !utf8.ValidString(line) {
+		if strings.ContainsAny(line, "\x00\r\n") || !utf8.ValidString(line) {
 			return
 		}
 		want := escapeCommand("a"+line) + "z"
@@ -395,7 +413,7 @@ func TestAppIsNamedAfterFolder(t *testing.T) {
 func TestBadProjectGetsNoFile(t *testing.T) {
 	for want, content := range map[string]files{
 		"Procfile:2: the line is not NAME": {"Procfile": "web: a\ngunicorn app:app"},
-		"Procfile:1: the line is not UTF":  {"Procfile": "\xff\xfew\x00"},
+		"Procfile:1: the line is not UTF":  {"Procfile": "w\x00"},
 		"both become the program a-b":      {"Procfile": "a.b: x\na-b: y"},
 		"package.json: ":                   {"package.json": "{"},
 	} {

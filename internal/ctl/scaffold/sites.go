@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process/domain"
 )
 
@@ -115,7 +115,7 @@ func configureHugo(d *draft) {
 	}
 	build := "hugo"
 	if entry, exists := domain.FirstExact(d.domains); exists {
-		build += " --baseURL " + console.QuoteWord(entry.URL())
+		build += " --baseURL " + shellword.Quote(entry.URL())
 	}
 	d.prepare = append(d.prepare, build)
 	d.buildsOnHosts = true

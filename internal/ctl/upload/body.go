@@ -19,12 +19,12 @@ type PackError struct{ Err error }
 // Error implements error.
 func (e *PackError) Error() string { return e.Err.Error() }
 
-// A Base is the kept version that a node offers as the base of a delta. The zero value describes an older daemon.
+// A Base is the kept version that a node offers as the base of a delta. With the zero value, the upload is sent
+// whole and as it is.
 type Base struct {
-	KnowsDeltas bool
-	Sum         string
-	Signature   *delta.Signature // Signature is nil if the whole upload must be sent.
-	IgnoredSum  string           // IgnoredSum is the value of ops.IgnoredHeader.
+	Sum        string
+	Signature  *delta.Signature // Signature is nil if the whole upload must be sent.
+	IgnoredSum string           // IgnoredSum is the value of ops.IgnoredHeader.
 }
 
 // isWorthRepacking reports whether the archive of an app should be converted into the format that suits deltas. A small
@@ -33,6 +33,9 @@ func isWorthRepacking(size archive.Size, maxBytes int64) bool {
 	const minBytes, bytesPerHeader = 1 << 20, 1 << 10
 	return size.Bytes >= minBytes && size.Bytes+size.Bytes/100+int64(size.Files)*bytesPerHeader < maxBytes
 }
+
+// Repacks reports whether OpenBody converts the user's archive for this base.
+func (u *Upload) Repacks(base Base) bool { return u.shouldRepack && base.Sum != "" }
 
 // OpenBody returns the body for one attempt to send the upload, and adds the parameters that describe the body to
 // query. The caller must call closeBody after the request. Errors in packing the files have the type *PackError.
@@ -69,7 +72,7 @@ func (u *Upload) OpenBody(
 // body to query. The function is nil if the file or the stream is sent as it is.
 func (u *Upload) chooseEncoder(ctx context.Context, base Base, query url.Values) (func(io.Writer) error, error) {
 	pack := u.pack
-	if u.shouldRepack && base.KnowsDeltas {
+	if u.Repacks(base) {
 		sum := sha256.New()
 		if err := u.copyFile(sum); err != nil {
 			return nil, err

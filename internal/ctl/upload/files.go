@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -39,7 +40,7 @@ func (u *Upload) selectAppFiles(
 		filter = gitignore.NewFilter(u.folder, exclude, tree)
 	}
 	excludeInAnyCase := exclude.IgnoringCase()
-	var files, ignoredByUser, emptySubmodules, missedByCase []string
+	var files, ignoredByUser, missedByCase []string
 	folder, err := archive.ScanFolder(ctx, u.folder, func(name string, isDir bool) bool {
 		isExcluded := filter.IsExcluded(name, isDir) || name == appFile.Name
 		switch {
@@ -50,8 +51,6 @@ func (u *Upload) selectAppFiles(
 			u.Ignored.add(u.folder, name, isDir)
 		case !isDir:
 			files = append(files, name)
-		case slices.Contains(repository.EmptySubmodules, name):
-			emptySubmodules = append(emptySubmodules, name)
 		}
 		if !isExcluded && excludeInAnyCase.Match(name, isDir) {
 			missedByCase = append(missedByCase, name)
@@ -67,12 +66,12 @@ func (u *Upload) selectAppFiles(
 		u.warnf("these paths are uploaded because exclude is case-sensitive: %s; add each as it is spelled, "+
 			"or with ! before it if the app needs it", listPaths(missedByCase))
 	}
-	u.warnOfEmptySubmodules(emptySubmodules)
-	u.warnOfMissingFiles(repository.FindMissing(), exclude)
 	u.Warnings = append(u.Warnings, scaffold.CheckPHPServer(u.folder, files, appFile.Content)...)
+	var exposure error
 	switch header.Gitignore {
-	case config.WarnOfIgnored:
-		u.warnOfLocalFiles(files, tree, appFile, header.Name)
+	case config.GuardIgnored:
+		u.warnOfEnvFiles(files, tree, appFile, header.Name)
+		exposure = u.refuseServedIgnored(files, tree, header)
 	case config.SkipIgnored:
 		u.Warnings = append(u.Warnings, tree.Warnings...)
 		if repository.GitErr != nil && ctx.Err() == nil {
@@ -98,8 +97,8 @@ func (u *Upload) selectAppFiles(
 			u.warnf("exclude: %s brings back no file: build the files first, or write their whole path", negation)
 		}
 	}
-	pointers := repository.OmitPlainFiles(ctx, folder.FindLFSPointers())
-	return folder, refuseLFSPointers(pointers, "add them to exclude in [app:"+header.Name+"]")
+	alternative := "add them to exclude in [app:" + header.Name + "]"
+	return folder, errors.Join(exposure, refuseIncompleteCheckout(ctx, folder, repository, exclude, alternative))
 }
 
 // findConversions asks Git how the checkout differs from what it would store. A failure is only a warning.
@@ -112,23 +111,13 @@ func (u *Upload) findConversions(ctx context.Context, repository gitrepo.Files) 
 	return conversions
 }
 
-// warnOfLocalFiles names the uploaded files that probably belong only on the user's machine.
-func (u *Upload) warnOfLocalFiles(files []string, tree *gitignore.Tree, appFile archive.File, app string) {
-	const envFile = ".env"
-	var ignored []string
+// warnOfEnvFiles names the uploaded files that probably hold the passwords of the user's machine.
+func (u *Upload) warnOfEnvFiles(files []string, tree *gitignore.Tree, appFile archive.File, app string) {
 	for _, name := range files {
-		if ignoredAs := tree.FindIgnored(name, false); ignoredAs != "" {
-			ignored = append(ignored, ignoredAs)
-		} else if name == envFile && !bytes.Contains(appFile.Content, []byte(envFile)) {
+		isLocal := name == ".env" || strings.HasPrefix(name, ".env.") && tree.FindIgnored(name, false) != ""
+		if isLocal && !bytes.Contains(appFile.Content, []byte(name)) {
 			u.warnf("%s is uploaded, and may hold passwords: name it in exclude or env_files of [app:%s]", name, app)
 		}
-	}
-	if len(ignored) > 0 {
-		u.warnf("Git ignores these files, but they are uploaded: %s; in [app:%s], gitignore=true leaves them out, "+
-			"and gitignore=false turns this warning off", listPaths(slices.Compact(ignored)), app)
-	}
-	if tree.Err != nil {
-		u.warnf("files that Git ignores may be uploaded: %v", tree.Err)
 	}
 }
 

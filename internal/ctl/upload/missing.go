@@ -1,11 +1,16 @@
 package upload
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/apps/archive"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 	"github.com/supvisors/supvisors/internal/lib/gitignore"
 )
 
@@ -19,22 +24,30 @@ func refuseLFSPointers(pointers []string, alternative string) error {
 		"run git lfs pull in their repository and repeat any build or packing, or %s", listPaths(pointers), alternative)
 }
 
-// warnOfEmptySubmodules warns about submodules that are not checked out. The uploaded version lacks their files,
-// although Git reports no uncommitted changes.
-func (u *Upload) warnOfEmptySubmodules(names []string) {
-	if len(names) > 0 {
-		u.warnf("the version lacks the files of these empty submodules: %s; run git submodule update --init --recursive",
-			listPaths(names))
+// refuseIncompleteCheckout returns an error if a version would lack files of its repository: those of submodules that are
+// not checked out, committed files that are not on disk, or the content of Git LFS pointers. It accepts the paths that
+// exclude leaves out anyway. alternative says how to omit files that are not needed.
+func refuseIncompleteCheckout(
+	ctx context.Context, folder *archive.Folder, repository gitrepo.Files, exclude gitignore.Patterns, alternative string,
+) error {
+	var errs []error
+	submodules := slices.DeleteFunc(slices.Clone(repository.EmptySubmodules), func(name string) bool {
+		return excludesPathOrParent(exclude, name+"/")
+	})
+	if len(submodules) > 0 {
+		errs = append(errs, fmt.Errorf("the version would lack the files of these empty submodules: %s\n"+
+			"run git submodule update --init --recursive, or %s", listPaths(submodules), alternative))
 	}
-}
-
-// warnOfMissingFiles warns about committed paths that are not on disk, unless exclude would leave them out anyway.
-func (u *Upload) warnOfMissingFiles(names []string, exclude gitignore.Patterns) {
-	names = slices.DeleteFunc(names, func(name string) bool { return excludesPathOrParent(exclude, name) })
-	if len(names) > 0 {
-		u.warnf("the version lacks these committed files, which are not in the checkout: %s; restore them or commit "+
-			"their removal, or in a sparse checkout run git sparse-checkout disable", listPaths(names))
+	missing := slices.DeleteFunc(repository.FindMissing(), func(name string) bool {
+		return name == config.AppFile || excludesPathOrParent(exclude, name) // The app file may come from elsewhere.
+	})
+	if len(missing) > 0 {
+		errs = append(errs, fmt.Errorf("the version would lack these committed files, which are not in the checkout: %s\n"+
+			"restore them (in a sparse checkout, with git sparse-checkout disable), remove them with git rm, or %s",
+			listPaths(missing), alternative))
 	}
+	pointers := repository.OmitPlainFiles(ctx, folder.FindLFSPointers())
+	return errors.Join(append(errs, refuseLFSPointers(pointers, alternative))...)
 }
 
 // excludesPathOrParent reports whether a scan would skip a path. The path of a folder ends with a slash.

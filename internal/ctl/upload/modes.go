@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -134,10 +135,11 @@ func (a *appVariables) readEnvFile(path string) []envfile.Variable {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > envfile.MaxSize {
 		return nil
 	}
-	text, err := os.ReadFile(path)
+	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil
 	}
-	variables, _ := envfile.Parse(string(text))
+	text, _ := textfile.Decode(path, string(data)) // The daemon reports a file that is not text.
+	variables, _ := envfile.Parse(text)
 	return variables
 }

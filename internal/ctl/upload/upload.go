@@ -38,7 +38,7 @@ type Upload struct {
 	archiveSize archive.Size
 	// archivePointers lists the Git LFS pointers in that file.
 	archivePointers []string
-	// shouldRepack is true if file is converted for a daemon that knows deltas.
+	// shouldRepack is true if file is converted once the node has named a base.
 	shouldRepack bool
 
 	cleanups []func() error
@@ -84,7 +84,7 @@ func (u *Upload) IsStream() bool { return u.stream != nil }
 // IsPacked reports whether the client writes the archive, instead of sending a file as it is.
 func (u *Upload) IsPacked() bool { return u.pack != nil }
 
-// ShouldRepack reports whether the user's archive is converted for a daemon that knows deltas.
+// ShouldRepack reports whether the user's archive is converted once the node has named a base.
 func (u *Upload) ShouldRepack() bool { return u.shouldRepack }
 
 // FindCommit returns the Git commit of the content, or the zero value if there is none.
@@ -146,10 +146,8 @@ func (u *Upload) PrepareRelease(ctx context.Context, name string, mayRepeat bool
 			return err
 		}
 		u.setPacker(func(to io.Writer) error { return folder.Pack(to) })
-		u.warnOfEmptySubmodules(repository.EmptySubmodules)
-		u.warnOfMissingFiles(repository.FindMissing(), nil)
-		pointers := repository.OmitPlainFiles(ctx, folder.FindLFSPointers())
-		if err := refuseLFSPointers(pointers, "pack an archive and exclude them from it"); err != nil {
+		err = refuseIncompleteCheckout(ctx, folder, repository, nil, "pack an archive and exclude them from it")
+		if err != nil {
 			return err
 		}
 	}

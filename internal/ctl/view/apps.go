@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// An App is an element of the result of ops.apps, with what other methods report about it. The members that an older
-// daemon lacks are zero, and are not shown.
+// An App is an element of the result of ops.apps, with what other methods report about it. Members that are zero are
+// not shown.
 type App struct {
 	ops.App
 	// IsJob and IsUneven are indexed by the names of the programs.
@@ -59,7 +59,11 @@ func (p Page) appSummary(app App) {
 	for _, program := range app.Programs {
 		details := withNodes(program, p.details(app, program))
 		if app.IsJob[program.Name] {
-			jobs = append(jobs, []string{program.Name, "job", program.Health, details})
+			health := program.Health
+			if health == "stopped" && len(program.Replicas) > 0 {
+				health = "paused"
+			}
+			jobs = append(jobs, []string{program.Name, "job", health, details})
 		} else {
 			ratio := fmt.Sprintf("%d/%d", program.Running-program.Unhealthy, program.Desired)
 			health := program.Health
@@ -216,7 +220,7 @@ func (app App) programOf(problem ops.Problem) string {
 // nextCommand returns the arguments of the command that follows up on the summary, or "" if none is needed.
 func (app App) nextCommand() string {
 	why := func(program string) string {
-		return "why " + console.QuoteWord(process.Namespec{Group: app.Name, Process: program}.String())
+		return "why " + shellword.Quote(process.Namespec{Group: app.Name, Process: program}.String())
 	}
 	short := slices.IndexFunc(app.Programs, func(p ops.AppProgram) bool { return p.Running < p.Desired })
 	switch {
@@ -226,7 +230,7 @@ func (app App) nextCommand() string {
 			return why(program)
 		}
 		if first.Command == whyCommand(first.Name) {
-			return "why " + console.QuoteWord(first.Name)
+			return "why " + shellword.Quote(first.Name)
 		}
 		return "doctor"
 	case short >= 0:
@@ -234,7 +238,7 @@ func (app App) nextCommand() string {
 	case len(app.Unknown) > 0:
 		return "nodes"
 	case slices.ContainsFunc(app.Programs, func(p ops.AppProgram) bool { return app.IsUneven[p.Name] }):
-		return "rebalance " + console.QuoteWord(app.Name)
+		return "rebalance " + shellword.Quote(app.Name)
 	}
 	return ""
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 const (
@@ -118,7 +119,7 @@ func (p Page) command(label, command string) {
 // InContext adds the name of a saved login, which may be "", to a suggested command of supervisorctl.
 func InContext(command, context string) string {
 	if arguments, ok := strings.CutPrefix(command, client); ok && context != "" {
-		return client + "--context " + console.QuoteWord(context) + " " + arguments
+		return client + "--context " + shellword.Quote(context) + " " + arguments
 	}
 	return command
 }

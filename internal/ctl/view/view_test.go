@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/lib/git"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 var now = time.Date(2026, 12, 18, 10, 32, 0, 0, time.UTC)
@@ -47,8 +47,8 @@ func TestLayouts(t *testing.T) {
 		{Severity: "error", Check: "behind", Node: "n4", IsClusterWide: true, Problem: "n7 cannot take version 2"},
 		{Severity: "error", Check: "disk", Node: "n2", Problem: "on n2, /var is full", Command: "df -h '/var'"},
 	}
-	fromOldDaemon := Explanation{
-		Name: "web", State: "STOPPED", Text: "web is STOPPED\n\n10:22:00 ops stopped web",
+	stopped := Explanation{
+		Name: "web", State: "STOPPED", Summary: []string{"web is STOPPED"},
 		Causes: []Record{{Kind: "refused", Text: "refused"}, {Time: "2026-12-18T10:22:00Z", Text: "ops stopped web"}},
 	}
 	moved := Explanation{Summary: []string{"py:web is RUNNING"}, Causes: []Record{
@@ -95,7 +95,7 @@ error (behind): n7 cannot take version 2
 error (disk): on n2, /var is full
   Next, on n2: df -h '/var'
 `},
-		{write: func(p Page) { p.Why("web", fromOldDaemon, nil) }, want: `
+		{write: func(p Page) { p.Why("web", stopped, nil) }, want: `
 web is STOPPED
 Last change (10 min ago): ops stopped web
 Next: supervisorctl history web
@@ -165,7 +165,7 @@ func TestLongCommandCanBePasted(t *testing.T) {
 	for _, name := range []string{"shop", "it's;", strings.Repeat("x", 70), strings.Repeat("界", 90)} {
 		script := render(80, func(p Page) {
 			p.Context = "staging"
-			p.command("echo", client+"rollback "+console.QuoteWord(name))
+			p.command("echo", client+"rollback "+shellword.Quote(name))
 		})
 		got, err := exec.Command("sh", "-c", script).Output()
 		if want := "supervisorctl --context staging rollback " + name + "\n"; err != nil || string(got) != want {

@@ -7,12 +7,18 @@ import (
 	"log"
 	"net/http"
 	"net/http/httputil"
+	"strconv"
 	"sync/atomic"
 )
 
-const cookieName = "supvisors_session"
+const (
+	cookieName = "supvisors_session"
+	// signOutPath is the dashboard's link for signing out. The node could only make a browser forget a password.
+	signOutPath = "/ui/api/signout"
+)
 
-// Proxy forwards the requests of the browser that first opens [Proxy.EntryURL], and refuses all others.
+// Proxy forwards the requests of the browser that first opens [Proxy.EntryURL], until it signs out. It refuses all
+// other requests.
 //
 // A browser sends a cookie to all ports of a host, including those of other local users. So the pages are below a
 // secret path, and the cookie is limited to that path.
@@ -23,11 +29,15 @@ type Proxy struct {
 	session   string
 	prefix    string
 	forward   http.Handler
+
+	isSignedOut atomic.Bool
+	onSignOut   func()
 }
 
 // New returns a proxy that is served at address, "host:port". The transport chooses the node and adds the credentials.
-func New(address string, transport http.RoundTripper) *Proxy {
-	p := &Proxy{address: address, entryKey: rand.Text(), session: rand.Text(), prefix: "/" + rand.Text()}
+// onSignOut is called when the browser has signed out, and has been sent its last response.
+func New(address string, transport http.RoundTripper, onSignOut func()) *Proxy {
+	p := &Proxy{address: address, entryKey: rand.Text(), session: rand.Text(), prefix: "/" + rand.Text(), onSignOut: onSignOut}
 	p.forward = http.StripPrefix(p.prefix, &httputil.ReverseProxy{
 		Transport: transport,
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.Header.Del("Cookie") },
@@ -52,10 +62,12 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case p.isFromOtherSite(r):
 		http.Error(w, "Other sites cannot use this dashboard. Paste its address into the address bar.",
 			http.StatusForbidden)
-	case p.hasSession(r):
-		p.forward.ServeHTTP(w, r)
-	default:
+	case !p.hasSession(r):
 		p.serveEntry(w, r)
+	case r.URL.Path == p.prefix+signOutPath:
+		p.serveSignOut(w)
+	default:
+		p.forward.ServeHTTP(w, r)
 	}
 }
 
@@ -68,7 +80,7 @@ func (p *Proxy) isFromOtherSite(r *http.Request) bool {
 
 func (p *Proxy) hasSession(r *http.Request) bool {
 	cookie, err := r.Cookie(cookieName)
-	return err == nil && isSameSecret(cookie.Value, p.session)
+	return err == nil && isSameSecret(cookie.Value, p.session) && !p.isSignedOut.Load()
 }
 
 func (p *Proxy) serveEntry(w http.ResponseWriter, r *http.Request) {
@@ -88,6 +100,17 @@ func (p *Proxy) serveEntry(w http.ResponseWriter, r *http.Request) {
 		SameSite: http.SameSiteStrictMode,
 	})
 	http.Redirect(w, r, p.prefix+"/ui/", http.StatusSeeOther)
+}
+
+func (p *Proxy) serveSignOut(w http.ResponseWriter) {
+	p.isSignedOut.Store(true)
+	const text = "You are signed out. Run supervisorctl dashboard to sign in again.\n"
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Content-Length", strconv.Itoa(len(text))) // The connection may close before this handler returns.
+	// These calls fail only if the browser has disconnected.
+	io.WriteString(w, text)
+	http.NewResponseController(w).Flush()
+	p.onSignOut()
 }
 
 func isSameSecret(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }

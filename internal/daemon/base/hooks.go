@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/health"
@@ -27,7 +28,8 @@ type Hooks struct {
 	problems    []func() []doctor.Problem
 	searches    []func(context.Context) []doctor.Problem
 	credentials []func() []doctor.Credential
-	unsaved     []func() []string
+	unsaved     []func() []ops.Change
+	stored      []func() []ops.Change
 	metrics     []prometheus.Collector
 	subscribers []Subscriber
 	rereadWaits []func()
@@ -111,13 +113,24 @@ func (h *Hooks) Credentials() (all []doctor.Credential) {
 	return all
 }
 
-// AddUnsaved registers a source of the namespecs whose last start or stop could not be written to disk. The function
-// must not block.
-func (h *Hooks) AddUnsaved(f func() []string) { h.unsaved = append(h.unsaved, f) }
+// AddUnsaved registers a source of the changes that could not be written to disk, and whose commands must therefore
+// fail. State that is not meant to survive a reboot must not be registered. The function must not block.
+func (h *Hooks) AddUnsaved(f func() []ops.Change) { h.unsaved = append(h.unsaved, f) }
 
-// Unsaved returns the namespecs that the functions of AddUnsaved report.
-func (h *Hooks) Unsaved() (all []string) {
+// Unsaved returns the changes that the functions of AddUnsaved report.
+func (h *Hooks) Unsaved() (all []ops.Change) {
 	for _, f := range h.unsaved {
+		all = append(all, f()...)
+	}
+	return all
+}
+
+// AddStored registers a source of the changes that all nodes share, and that this node has on disk.
+func (h *Hooks) AddStored(f func() []ops.Change) { h.stored = append(h.stored, f) }
+
+// Stored returns the changes that the functions of AddStored report.
+func (h *Hooks) Stored() (all []ops.Change) {
+	for _, f := range h.stored {
 		all = append(all, f()...)
 	}
 	return all

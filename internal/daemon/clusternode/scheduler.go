@@ -19,6 +19,8 @@ type Scheduler interface {
 	Watch(size int) *node.Watch
 	// Ask submits a request and waits for the reply; see [node.Node.Ask].
 	Ask(context.Context, cluster.Request) (any, error)
+	// AwaitSecrets waits for the secrets of the peers; see [node.Node.AwaitSecrets].
+	AwaitSecrets(ctx context.Context, isReady func(*cluster.View) bool) error
 	// CommandClock returns the hybrid clock that orders the commands of users.
 	CommandClock() *hlc.Clock
 	// SetReplicaPlans replaces the plans of the roll-outs that are under way. It never blocks.

@@ -64,8 +64,7 @@ func VotersWarning(nicks []string) string {
 	switch n := len(nicks); {
 	case n == 1:
 		return nicks[0] +
-
-			" is the only voter, so all processes under QUORUM stop when it is lost. Name three nodes in core_identifiers."
+			" is the only voter, so all exclusive processes stop when it is lost. Name three nodes in core_identifiers."
 	case n > 0 && n%2 == 0:
 		return fmt.Sprintf("the number of voters is even (%s), so neither half has a majority after an even split. "+
 			"Name an odd number of nodes in core_identifiers; a node without programs can be one of them.",

@@ -20,8 +20,14 @@ const AppsFolder = "apps"
 // RolloutsFile is the file in the state folder that has the last roll-out of each set, release and app.
 const RolloutsFile = "rollouts.json"
 
+// RolloutChangesFile has the subjects that have changed since RolloutsFile was written.
+const RolloutChangesFile = "rollout-changes.json"
+
 // SettingsFile is the file in the state folder that has the counts, stops and secrets. Only the daemon's user may read it.
 const SettingsFile = "replicas.json"
+
+// InheritanceSuffix follows NAME/NUMBER in the name of the file that has the config.Inheritance of a version.
+const InheritanceSuffix = ".inheritance"
 
 // InstalledApps returns, for each app, the version that the given pointer file selects. It returns nil if other users
 // could write to the state folder.
@@ -33,6 +39,8 @@ func InstalledApps(cfg *config.Config, file string) (apps []config.AppSource) {
 			Version:     number,
 			Dir:         version.Dir,
 			DefaultPath: DefaultAppPath(cfg, version.Name),
+
+			InheritanceFile: version.Dir + InheritanceSuffix,
 		})
 	}
 	return apps

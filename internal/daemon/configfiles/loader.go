@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/cluster/discovery/render"
 	"github.com/supvisors/supvisors/internal/config"
@@ -53,6 +54,8 @@ type Loader struct {
 	env   *base.Env
 	hooks *base.Hooks
 	flags config.Flags
+	// beforeRead is set by BeforeRead.
+	beforeRead atomic.Pointer[func()]
 }
 
 // NewLoader returns a Loader that selects the sections for the node with the given name.
@@ -62,6 +65,9 @@ func NewLoader(env *base.Env, hooks *base.Hooks, nodeName string) *Loader {
 	flags.AppCache = new(config.AppCache)
 	return &Loader{env: env, hooks: hooks, flags: flags}
 }
+
+// BeforeRead sets a function that runs before each read of the configuration. It must not use the Loader.
+func (l *Loader) BeforeRead(f func()) { l.beforeRead.Store(&f) }
 
 // Flags returns the daemon's command-line flags, with Site set to the local node.
 func (l *Loader) Flags() config.Flags { return l.flags }
@@ -80,6 +86,9 @@ func (l *Loader) Read(path string, parse ParseFunc) (*config.Config, error) {
 
 // ReadAt is like Read, but takes the node's name and its sets of files from site.
 func (l *Loader) ReadAt(site config.Site, path string, parse ParseFunc) (*config.Config, error) {
+	if prepare := l.beforeRead.Load(); prepare != nil {
+		(*prepare)()
+	}
 	flags := l.flags
 	flags.Site = site
 	cfg, err := l.read(path, flags, parse)

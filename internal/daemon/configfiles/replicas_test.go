@@ -1,16 +1,13 @@
 package configfiles
 
 import (
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
-	"github.com/supvisors/supvisors/rules"
 )
 
 const (
@@ -48,20 +45,7 @@ func openRules(t *testing.T, text string) *RulesFiles {
 	dir := t.TempDir()
 	writeFile(t, dir, "s.conf", text)
 	writeFile(t, dir, "rules.xml", webRule(`name="web_admin"`))
-	cfg, err := Load(config.Load, filepath.Join(dir, "s.conf"), config.Flags{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	files := &RulesFiles{
-		Config: cfg,
-		Log:    slog.New(slog.DiscardHandler),
-		Loader: NewLoader(&base.Env{Config: cfg, Path: cfg.Path}, nil, "n1"),
-		Apply:  func(*rules.Set) {},
-	}
-	if err := files.Open(nil, nil); err != nil {
-		t.Fatal(err)
-	}
-	return files
+	return startRules(t, dir, nil, nil)
 }
 
 func TestProgramRuleConflictsWithReplicas(t *testing.T) {

@@ -18,16 +18,31 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/rules"
 )
 
-// NoneManaged is the consequence that is logged if the rules files are invalid at startup.
+// RulesNotApplied begins the message for rules files that an error has rejected.
+const RulesNotApplied = "the rules files are not applied"
+
+// NoneManaged is the consequence that is logged if the rules files are invalid at startup, and no other rules remain.
 const NoneManaged = "no application is managed"
+
+// rulesSource says how a daemon has dealt with the errors that its rules files had at startup.
+type rulesSource int32
+
+const (
+	fromFiles    rulesSource = iota // The files had no errors, or a reload has succeeded since.
+	fromCopies                      // The last valid rules stand in for every file with an error.
+	withoutRules                    // The rules of a file or of an application are missing.
+)
 
 // RulesFiles holds the node's rules files as they were last read. Set, Problems and Paths never block.
 type RulesFiles struct {
 	Config *config.Config
 	Log    *slog.Logger
+	// State stores the last valid rules.
+	State *state.Folder
 	// Hooks receives a note for each file that fails its signature check.
 	Hooks *base.Hooks
 	// Loader reads the programs that Reload compares the rules with. It needs the nick of the node, so it is set
@@ -41,6 +56,8 @@ type RulesFiles struct {
 	set      atomic.Pointer[rules.Set]
 	paths    atomic.Pointer[[]string]
 	problems atomic.Pointer[[]rules.Problem]
+	// source holds a rulesSource.
+	source atomic.Int32
 
 	// mu serializes reloads, and guards Texts and settled.
 	mu sync.Mutex
@@ -79,6 +96,19 @@ func (f *RulesFiles) Problems() *[]rules.Problem { return f.problems.Load() }
 // Paths returns the files that were read last, in order.
 func (f *RulesFiles) Paths() []string { return *f.paths.Load() }
 
+// UsesLastValid reports whether the daemon has found errors at startup, and uses its last valid rules instead.
+func (f *RulesFiles) UsesLastValid() bool { return rulesSource(f.source.Load()) == fromCopies }
+
+// LacksValidRules reports whether the daemon has found errors at startup, and no earlier rules make up for them. The
+// other nodes may then manage applications that Set does not.
+func (f *RulesFiles) LacksValidRules() bool { return rulesSource(f.source.Load()) == withoutRules }
+
+// withoutSets returns the node's own files among paths.
+func (f *RulesFiles) withoutSets(paths []string) []string {
+	folder := filepath.Join(statedir.Current(f.Config), SetsFolder) + "/"
+	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return strings.HasPrefix(path, folder) })
+}
+
 // find returns the node's own rules files, followed by those of the newest installed sets.
 func (f *RulesFiles) find(own []string) []string {
 	if !f.Config.Supervisord.Fleet {
@@ -93,20 +123,20 @@ func (f *RulesFiles) loadSettled(paths []string, read ReadFunc) *settledRules {
 	if !f.Config.Supervisord.Fleet {
 		return nil
 	}
-	folder := filepath.Join(statedir.Current(f.Config), SetsFolder) + "/"
-	own := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return strings.HasPrefix(path, folder) })
+	own := f.withoutSets(paths)
 	settled := &settledRules{paths: RulesPaths(own, InstalledSets(f.Config, SettledFile)), texts: map[string][]byte{}}
 	if slices.Equal(settled.paths, paths) {
 		return nil
 	}
 	quiet := slog.New(slog.DiscardHandler) // The problems of these files were logged when they were installed.
-	settled.set, _ = LoadRules(f.Config.Supvisors, settled.paths, recordTexts(read, settled.texts), quiet, "")
+	settled.set, _ = LoadRules(f.Config.Supvisors, settled.paths, recordTexts(read, settled.texts), quiet)
 	return settled
 }
 
-// store saves the parsed rules and the file contents. During a roll-out, it adds the settled rules as a fallback.
-func (f *RulesFiles) store(set *rules.Set, texts map[string][]byte, read ReadFunc) {
-	f.settled = f.loadSettled(f.Paths(), read)
+// store saves the rules that were parsed from paths, and the file contents. During a roll-out, it adds the settled rules
+// as a fallback.
+func (f *RulesFiles) store(set *rules.Set, paths []string, texts map[string][]byte, read ReadFunc) {
+	f.settled = f.loadSettled(paths, read)
 	if f.settled != nil {
 		set = set.WithFallback(f.settled.set)
 		maps.Copy(texts, f.settled.texts)
@@ -141,8 +171,8 @@ func (f *RulesFiles) HasProposed() bool {
 	return f.settled != nil
 }
 
-// Open reads the rules files at startup. After an in-place upgrade, paths and read supply the files as the previous
-// binary had read them; otherwise both are nil.
+// Open reads the rules files at startup. If an error rejects them, the last valid rules stay in force. After an in-place
+// upgrade, paths and read supply the files as the previous binary had read them; otherwise both are nil.
 func (f *RulesFiles) Open(paths []string, read ReadFunc) (err error) {
 	if paths == nil {
 		paths = f.find(f.Config.Supvisors.RulesFiles)
@@ -153,8 +183,24 @@ func (f *RulesFiles) Open(paths []string, read ReadFunc) (err error) {
 			return err
 		}
 	}
-	set, texts := f.load(paths, read, NoneManaged)
-	f.store(set, texts, read)
+	set, texts := f.load(paths, read)
+	f.store(set, paths, texts, read)
+	if !slices.ContainsFunc(*f.Problems(), isError) {
+		f.saveLastValid(paths, texts)
+		return nil
+	}
+	copies := f.takeLastValid(paths)
+	f.source.Store(int32(withoutRules))
+	switch {
+	case set != nil: // With strict_rules=false, the rules of the other applications apply.
+	case !f.useLastValid(copies, read):
+		f.Log.Error(RulesNotApplied + ": " + NoneManaged)
+	default:
+		f.Log.Error(RulesNotApplied + ": the last valid rules stay in effect")
+		if areErrorsCovered(*f.Problems(), copies) {
+			f.source.Store(int32(fromCopies))
+		}
+	}
 	return nil
 }
 
@@ -166,10 +212,12 @@ func (f *RulesFiles) Reload() error {
 	if err != nil {
 		return err
 	}
-	set, texts := f.load(f.find(f.Config.FindRulesFiles()), read, "the previous rules stay in effect")
+	paths := f.find(f.Config.FindRulesFiles())
+	set, texts := f.load(paths, read)
 	// A reload rejects files with errors even with strict_rules=false.
-	if slices.ContainsFunc(*f.Problems(), func(p rules.Problem) bool { return !p.Warning }) {
-		return errors.New("the rules files are not applied, see the log")
+	if slices.ContainsFunc(*f.Problems(), isError) {
+		f.Log.Error(RulesNotApplied + ": the previous rules stay in effect")
+		return errors.New(RulesNotApplied + ", see the log")
 	}
 	if conflicts := f.Loader.findReplicaConflicts(set); conflicts != nil {
 		problems := slices.Concat(*f.Problems(), conflicts)
@@ -177,9 +225,11 @@ func (f *RulesFiles) Reload() error {
 		for _, p := range conflicts {
 			f.Log.Error(p.String())
 		}
-		return fmt.Errorf("the rules files are not applied: %s", conflicts[0])
+		return fmt.Errorf("%s: %s", RulesNotApplied, conflicts[0])
 	}
-	f.store(set, texts, read)
+	f.store(set, paths, texts, read)
+	f.saveLastValid(paths, texts)
+	f.source.Store(int32(fromFiles))
 	f.apply(f.Set())
 	return nil
 }
@@ -222,11 +272,10 @@ func (f *RulesFiles) reader() (ReadFunc, error) {
 	return read, err
 }
 
-// load parses the files, stores their paths and problems, and returns the rules and the file contents. If the files are
-// invalid, the log message ends with consequence.
-func (f *RulesFiles) load(paths []string, read ReadFunc, consequence string) (*rules.Set, map[string][]byte) {
+// load parses the files, stores their paths and problems, and returns the rules and the file contents.
+func (f *RulesFiles) load(paths []string, read ReadFunc) (*rules.Set, map[string][]byte) {
 	texts := map[string][]byte{}
-	set, problems := LoadRules(f.Config.Supvisors, paths, recordTexts(read, texts), f.Log, consequence)
+	set, problems := LoadRules(f.Config.Supvisors, paths, recordTexts(read, texts), f.Log)
 	f.problems.Store(&problems)
 	f.paths.Store(&paths)
 	return set, texts
@@ -244,11 +293,8 @@ func recordTexts(read ReadFunc, texts map[string][]byte) ReadFunc {
 }
 
 // LoadRules parses the rules files and logs their problems. As in Supvisors, one invalid file rejects all files, unless
-// strict_rules is false. The set is nil if there are no files or if they are rejected; in the latter case the log
-// message ends with consequence.
-func LoadRules(
-	o *config.Supvisors, paths []string, read ReadFunc, logger *slog.Logger, consequence string,
-) (*rules.Set, []rules.Problem) {
+// strict_rules is false. The set is nil if there are no files or if they are rejected.
+func LoadRules(o *config.Supvisors, paths []string, read ReadFunc, logger *slog.Logger) (*rules.Set, []rules.Problem) {
 	if len(paths) == 0 {
 		return nil, nil
 	}
@@ -264,9 +310,6 @@ func LoadRules(
 		}
 		p.Warning = false // The log level already marks a warning.
 		logger.Log(context.Background(), level, p.String())
-	}
-	if set == nil {
-		logger.Error("the rules files are not applied: " + consequence)
 	}
 	return set, problems
 }

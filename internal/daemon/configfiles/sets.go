@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 )
@@ -26,12 +27,22 @@ const (
 	// ProposedFile exists only during a roll-out. It names the new set, whose rules are in force before any node
 	// changes its programs. Earlier releases ignore the file.
 	ProposedFile = "proposed"
+	// ReplacedSuffix marks the folder of a version whose number was reused for other files. That can happen after a
+	// network partition, or when a node has state from an earlier cluster.
+	ReplacedSuffix = ".replaced"
 )
 
-// InstalledSets returns, for each set name, the version that the given pointer file selects. It returns nil if other
-// users could write to the state folder.
+// InstalledSets returns, for each set name, the version that the given pointer file selects, and marks those that
+// are damaged. It returns nil if other users could write to the state folder.
 func InstalledSets(cfg *config.Config, file string) []config.Set {
-	return readPointers(cfg, SetsFolder, file)
+	sets := readPointers(cfg, SetsFolder, file)
+	if len(sets) > 0 {
+		records := readSetRecords(statedir.Current(cfg))
+		for i, set := range sets {
+			sets[i].IsDamaged = records.isDamaged(set)
+		}
+	}
+	return sets
 }
 
 // readPointers returns the name and the selected folder of each set or app in a folder of the state.
@@ -99,7 +110,10 @@ func (s LocalSite) Nick(head *config.Config) string {
 	return LocalNick(options)
 }
 
-// Sets implements config.Site.
+// Sets implements config.Site. A node that is removed for good uses no set until it joins again.
 func (LocalSite) Sets(head *config.Config) []config.Set {
+	if head.Supvisors != nil && head.Supvisors.Identity && certs.HasFinalRemoval(statedir.Current(head)) {
+		return nil
+	}
 	return InstalledSets(head, InUseFile)
 }

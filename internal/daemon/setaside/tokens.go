@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/lib/disk"
 	"github.com/supvisors/supvisors/internal/state"
 )
@@ -15,6 +16,8 @@ import (
 const (
 	// TokensFile is the state file with the hashes of the API tokens.
 	TokensFile = "tokens.json"
+	// AssignmentsFile is the state file with the nodes that @ and # have assigned. It belongs to one cluster too.
+	AssignmentsFile = "assignments.json"
 	// ArrivalFile is an empty state file that exists from the join of a host from outside a cluster until its daemon
 	// starts as a node of that cluster. Until then, a running daemon still has its former tokens, and may store them
 	// again. The name sorts before those of the certificates, so certs.Install never leaves them without this file.
@@ -60,8 +63,9 @@ func unusedPath(prefix string) string {
 	}
 }
 
-// FinishArrival sets aside the tokens that were stored since the join, and removes ArrivalFile. It returns the new paths
-// of the files. A daemon that starts as a node must call it before it reads any tokens.
+// FinishArrival sets aside the tokens that were stored since the join, drops the last valid rules, and removes
+// ArrivalFile. It returns the new paths of the files with tokens. A daemon that starts as a node must call it before it
+// reads any tokens or rules.
 func (s Store) FinishArrival() (paths []string, err error) {
 	dir := s.State.Path("")
 	if !IsArriving(dir) {
@@ -77,5 +81,7 @@ func (s Store) FinishArrival() (paths []string, err error) {
 	for _, name := range tokenFiles {
 		s.State.Discard(name) // An upgrade in place hands over the content that a full disk did not take.
 	}
+	s.State.Discard(configfiles.LastValidRulesFile)
+	s.State.Discard(AssignmentsFile)
 	return paths, errors.Join(disk.Remove(s.State.Path(ArrivalFile)), disk.SyncDir(dir))
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/state"
 )
 
@@ -35,8 +36,10 @@ func TestArrival(t *testing.T) {
 	write(ArrivalFile, "")
 	keep(MoveTokens(folder.Path("")))
 	write(TokensFile, "meanwhile")
+	write(configfiles.LastValidRulesFile, "of the former cluster")
+	write(AssignmentsFile, "of the former cluster")
 	keep(Store{State: folder}.FinishArrival())
-	for _, name := range tokenFiles {
+	for _, name := range append([]string{configfiles.LastValidRulesFile, AssignmentsFile}, tokenFiles...) {
 		for _, path := range state.Locations(folder.Path(""), name) {
 			if _, err := os.Stat(path); err == nil {
 				t.Errorf("%s still exists", path)

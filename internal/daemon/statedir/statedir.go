@@ -16,6 +16,9 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
+// systemParent holds the state folders that would not survive a reboot beside their pid files.
+const systemParent = "/var/lib/supvisors"
+
 // Current returns the directory that currently holds the state of a daemon with this configuration.
 func Current(cfg *config.Config) string { return Locate(cfg).CurrentDir() }
 
@@ -33,7 +36,7 @@ func Locate(cfg *config.Config) state.FolderConfig {
 	persistent := beside
 	for _, run := range []string{"/run/", "/var/run/"} {
 		if path, below := strings.CutPrefix(beside, run); below {
-			persistent = filepath.Join("/var/lib/supvisors", path)
+			persistent = filepath.Join(systemParent, path)
 		}
 	}
 	switch dir := cfg.StateDir(); {
@@ -53,8 +56,8 @@ func BesidePidfile(cfg *config.Config, extension string) string {
 
 // isMounted reports whether a directory below /run is on a separate file system, such as a container's volume.
 func isMounted(dir string) bool {
-	var dirStat, runStat unix.Stat_t
-	return unix.Stat(dir, &dirStat) == nil && unix.Stat("/run", &runStat) == nil && dirStat.Dev != runStat.Dev
+	device := deviceOf(dir)
+	return device != 0 && device != deviceOf("/run")
 }
 
 // canCreate reports whether a directory exists or can be created.
@@ -116,12 +119,12 @@ func isNeeded(cfg *config.Config) bool {
 }
 
 // DisabilitiesFile returns the file that lists the disabled programs: disabilities_file if that is set, or else a file
-// in the state folder if the configuration requires one. It returns "" if the list is not stored.
+// in the state folder. It returns "" for a daemon that has no API to disable a program.
 func DisabilitiesFile(cfg *config.Config) string {
 	switch {
 	case cfg.Supvisors != nil && cfg.Supvisors.DisabilitiesFile != "":
 		return cfg.Supvisors.DisabilitiesFile
-	case cfg.RequiresStoredDisabilities():
+	case cfg.Supvisors != nil || cfg.Agent != nil:
 		return "disabilities.json"
 	}
 	return ""

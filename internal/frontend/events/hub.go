@@ -7,9 +7,6 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 )
 
-// queueLength is how many messages may wait for one client: the default high water mark of ZeroMQ.
-const queueLength = 1000
-
 // Hub distributes messages to subscribed clients. It is safe for concurrent use.
 type Hub struct {
 	wanted  atomic.Uint32 // headerSet of the headers that have subscribers
@@ -54,10 +51,8 @@ func (h *Hub) Publish(header Header, body []byte) {
 
 // offer queues a message without blocking. The caller holds h.mu, so the queue cannot be closed concurrently.
 func (h *Hub) offer(s *subscriber, wire []byte) {
-	select {
-	case s.queue <- wire:
+	if s.queue.put(wire) {
 		return
-	default:
 	}
 	if s.form != text {
 		s.lost.Add(1)
@@ -72,7 +67,7 @@ func (h *Hub) join(f wireFormat, wants headerSet) *subscriber { return h.joinFor
 
 // joinFor is like join, but delivers only the messages for which visible returns true.
 func (h *Hub) joinFor(f wireFormat, wants headerSet, visible func(body []byte) bool) *subscriber {
-	s := &subscriber{form: f, queue: make(chan []byte, queueLength), visible: visible}
+	s := &subscriber{form: f, queue: newQueue(), visible: visible}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.subscribers[s] = struct{}{}
@@ -101,7 +96,7 @@ func (h *Hub) leave(s *subscriber) {
 func (h *Hub) remove(s *subscriber) {
 	h.want(s, 0)
 	delete(h.subscribers, s)
-	close(s.queue)
+	s.queue.close()
 }
 
 func (h *Hub) want(s *subscriber, wants headerSet) {
@@ -128,7 +123,7 @@ func (h *Hub) want(s *subscriber, wants headerSet) {
 type subscriber struct {
 	form       wireFormat
 	wants      headerSet              // guarded by Hub.mu
-	queue      chan []byte            // encoded messages; filled and closed under Hub.mu
+	queue      *queue                 // filled and closed under Hub.mu
 	visible    func(body []byte) bool // filters the client's messages; nil allows all
 	overflowed bool                   // the queue was closed because it was full; read only after the close
 	lost       atomic.Uint64          // dropped messages; reset when they are logged

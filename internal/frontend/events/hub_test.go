@@ -48,7 +48,7 @@ func TestDemand(t *testing.T) {
 			[]Header{Supvisors, Instance, Application, Process, Event, HostStatistics, ProcessStatistics}, true},
 		{"too slow", func() {
 			for n := range queueLength + 1 {
-				h.Publish(Event, body(n, 0))
+				h.Publish(Event, body(n, messageSize))
 			}
 		}, nil, true},
 		{"a header that is none", func() { h.Publish(200, nil) }, nil, false},
@@ -71,8 +71,8 @@ func TestDemand(t *testing.T) {
 }
 
 func queued(s *subscriber) (messages []string) {
-	for len(s.queue) > 0 {
-		messages = append(messages, string(<-s.queue))
+	for !s.queue.isEmpty() {
+		messages = append(messages, string(s.queue.take(1)[0]))
 	}
 	return messages
 }
@@ -114,7 +114,7 @@ func TestPublishEncodesOnce(t *testing.T) {
 	}
 	h.Publish(Process, []byte(`{}`))
 	for _, s := range subscribers {
-		wires[s.form][&(<-s.queue)[0]] = true
+		wires[s.form][&s.queue.take(1)[0][0]] = true
 	}
 	if len(wires[text]) != 1 || len(wires[pub]) != 1 {
 		t.Errorf("encoded %d and %d times", len(wires[text]), len(wires[pub]))
@@ -127,11 +127,14 @@ func TestFullQueue(t *testing.T) {
 	h := NewHub()
 	web, zero := h.join(text, all), h.join(pub, all)
 	for n := range queueLength + 5 {
-		h.Publish(Event, body(n, 0))
+		h.Publish(Event, body(n, messageSize))
 	}
 	var got []int
-	for wire := range web.queue { // ends because it is closed
-		got = append(got, number(string(wire)))
+	for _, wire := range queued(web) {
+		got = append(got, number(wire))
+	}
+	if rest := web.queue.take(1); len(rest) > 0 { // returns because the queue is closed
+		t.Errorf("websocket: afterwards %q", rest)
 	}
 	if !slices.Equal(got, upTo(queueLength)) || !web.overflowed {
 		t.Errorf("websocket: %d messages, overflown %v", len(got), web.overflowed)
@@ -143,6 +146,22 @@ func TestFullQueue(t *testing.T) {
 	h.Publish(Event, body(9999, 0))
 	if got := queued(zero); len(got) != 1 || number(got[0]) != 9999 {
 		t.Errorf("zmq: afterwards %q", got)
+	}
+}
+
+// A restart of 2,000 processes publishes three messages for each of four states. None may be lost if the client gets no
+// processor time meanwhile.
+func TestBurstFitsQueue(t *testing.T) {
+	const messages, typicalSize = 2000 * 3 * 4, 300
+	h := NewHub()
+	subscribers := []*subscriber{h.join(text, all), h.join(pub, all)}
+	for n := range messages {
+		h.Publish(Process, body(n, typicalSize))
+	}
+	for _, s := range subscribers {
+		if got := len(queued(s)); got != messages {
+			t.Errorf("format %d: %d of %d messages", s.form, got, messages)
+		}
 	}
 }
 
@@ -204,7 +223,7 @@ func BenchmarkPublish(b *testing.B) {
 				for b.Loop() {
 					h.Publish(Process, payload)
 					for _, s := range subscribers {
-						<-s.queue
+						s.queue.take(1)
 					}
 				}
 			})

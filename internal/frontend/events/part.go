@@ -119,6 +119,8 @@ func (p *Part) open(ctx context.Context) error {
 	}
 	p.worker.Set(heartbeat.Initialized)
 	p.log.Info("event interface is open", "event_link", p.link, "port", ln.Addr().(*net.TCPAddr).Port)
+	// The servers' own limits ignore the limit of open files, and connections that are still in their TLS handshake.
+	ln = netutil.LimitListener(ln, listener.DescriptorShare(8, maxClients+2*maxRefused))
 	ws := NewWebSocket(p.hub, p.log)
 	callers := auth.Authenticator{Gate: p.gate, Login: p.login, IsLoginOptional: true}
 	callers.AlwaysRequiresLogin = p.deps.Config.Inet[0].TokensOnly
@@ -130,9 +132,7 @@ func (p *Part) open(ctx context.Context) error {
 	if p.link == config.ZMQ {
 		serve = NewZMQ(p.hub, p.log).Serve
 	} else if p.deps.TLS != nil {
-		// The server counts a connection only after its first byte or its TLS handshake.
-		limited := netutil.LimitListener(ln, maxClients+2*maxRefused)
-		ln = listener.NewSplit(limited, p.deps.TLS, handshakeTimeout, p.log).HTTPListener()
+		ln = listener.NewSplit(ln, p.deps.TLS, handshakeTimeout, p.log).HTTPListener()
 	}
 	err = serve(ctx, ln)
 	if ctx.Err() == nil { // serve will retry

@@ -54,6 +54,7 @@ func start(t *testing.T, module string, args ...string) *program {
 	go func() {
 		defer close(finished)
 		scanner := bufio.NewScanner(out)
+		scanner.Buffer(nil, 2*messageSize)
 		for scanner.Scan() {
 			p.lines <- scanner.Text()
 		}

@@ -190,8 +190,8 @@ func (c *wsClient) run(open context.Context) {
 
 // writeQueue writes the queue until it is closed, then closes the connection.
 func (c *wsClient) writeQueue(open context.Context) {
-	for wire := range c.sub.queue {
-		if err := c.write(wire); err != nil {
+	for next := c.sub.queue.take(1); len(next) > 0; next = c.sub.queue.take(1) {
+		if err := c.write(next[0]); err != nil {
 			c.logger.Debug("websocket client cannot be written to", "error", err)
 			c.hub.leave(c.sub)
 			c.ws.CloseNow()
@@ -200,7 +200,7 @@ func (c *wsClient) writeQueue(open context.Context) {
 	}
 	switch {
 	case c.sub.overflowed:
-		c.logger.Warn("websocket client was too slow and is closed", "queue", queueLength)
+		c.logger.Warn("websocket client was too slow and is closed", "queued_bytes", maxQueuedBytes)
 		c.close(websocket.StatusTryAgainLater, "too slow")
 	case open.Err() != nil:
 		c.close(websocket.StatusGoingAway, "")

@@ -481,12 +481,13 @@ func TestWebSocketTimes(t *testing.T) {
 		{"too slow and no goodbye", func(t *testing.T, h *Hub, b *browser, _ func() error) {
 			b.open("/event")
 			<-h.Demand()
+			large := body(0, messageSize)
 			for range queueLength + 2 { // one is in the pipe
-				h.Publish(Event, []byte(`{}`))
+				h.Publish(Event, large)
 				synctest.Wait()
 			}
 			for range queueLength + 1 {
-				b.expect(wsText, `["event", {}]`)
+				b.expect(wsText, `["event", `+string(large)+`]`)
 			}
 			b.expect(wsClose, "\x03\xf5too slow")
 		}, closeTimeout},

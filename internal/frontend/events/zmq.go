@@ -197,10 +197,9 @@ func (c *zmqClient) write(frames net.Buffers) error {
 func (c *zmqClient) writeQueue() {
 	defer c.conn.Close()
 	reported := time.Now()
-	batch := make([][]byte, 0, maxBatch)
-	for batch = c.sub.take(batch); len(batch) > 0; batch = c.sub.take(batch[:0]) {
+	for batch := c.sub.queue.take(maxBatch); len(batch) > 0; batch = c.sub.queue.take(maxBatch) {
 		err := c.write(batch)
-		if err == nil && len(c.sub.queue) > 0 && time.Since(reported) < lossPeriod {
+		if err == nil && !c.sub.queue.isEmpty() && time.Since(reported) < lossPeriod {
 			continue
 		}
 		if lost := c.sub.lost.Swap(0); lost > 0 {
@@ -213,24 +212,6 @@ func (c *zmqClient) writeQueue() {
 			return
 		}
 	}
-}
-
-// take waits for a message and appends queued messages to batch, up to its capacity. It appends nothing once
-// the queue is closed and empty.
-func (s *subscriber) take(batch [][]byte) [][]byte {
-	wire, ok := <-s.queue
-	for ok {
-		batch = append(batch, wire)
-		if len(batch) == cap(batch) {
-			return batch
-		}
-		select {
-		case wire, ok = <-s.queue:
-		default:
-			return batch
-		}
-	}
-	return batch
 }
 
 // prefixes is the set of a client's subscriptions. They are not reference-counted, because libzmq sends every

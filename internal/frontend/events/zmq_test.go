@@ -207,9 +207,11 @@ func (p *peer) numbers() (int, error) {
 }
 
 const (
-	manyMessages = 20_000
+	// queueLength messages of messageSize fill a queue, whatever their format adds.
+	queueLength  = 64
+	messageSize  = maxQueuedBytes / queueLength
+	manyMessages = 5 * queueLength // so many also fill all buffers of a socket
 	stride       = queueLength / 2 // messages in flight to clients that read
-	messageSize  = 1000            // so many of them fill all buffers of a socket
 )
 
 // publishMany publishes in batches that healthy clients can keep up with, and checks that each received all in

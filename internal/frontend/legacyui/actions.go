@@ -19,7 +19,7 @@ import (
 // wording.
 type action struct {
 	needsProcess bool // set if the action requires a process name
-	run          func(ctx context.Context, t Table, name string) (message string)
+	run          func(ctx context.Context, c *Config, name string) (message string)
 }
 
 var actions = map[string]action{
@@ -68,7 +68,7 @@ func (p *Pages) runAction(w http.ResponseWriter, r *http.Request, actionName str
 		message = p.checkProcessName(r.Context(), name)
 	}
 	if message == "" {
-		message = a.run(r.Context(), p.Table, name)
+		message = a.run(r.Context(), &p.Config, name)
 	}
 	w.Header().Set("Location", "./?message="+quote(message))
 	p.fail(w, http.StatusMovedPermanently, http.StatusText(http.StatusMovedPermanently))
@@ -87,12 +87,12 @@ func (p *Pages) checkProcessName(ctx context.Context, name string) string {
 	return faultMessage(err)
 }
 
-func refresh(context.Context, Table, string) string { return "Page refreshed at " + ctime() }
+func refresh(context.Context, *Config, string) string { return "Page refreshed at " + ctime() }
 
 // operate runs an operation on this node, whose processes the page lists.
-func operate(ctx context.Context, t Table, verb ops.Verb, name string) ops.Report {
-	runner := api.NewRunner(func(ctx context.Context, _, method string, args []any) (any, error) {
-		return t.Call(ctx, method, args)
+func operate(ctx context.Context, c *Config, verb ops.Verb, name string) ops.Report {
+	runner := api.NewRunner(c.Supervisor, c.View, func(ctx context.Context, _, method string, args []any) (any, error) {
+		return c.Table.Call(ctx, method, args)
 	})
 	report, err := runner.Complete(ctx, verb, ops.Request{Names: []string{name}, IsLocal: true})
 	if err != nil && verb == ops.Restart { // The daemon is being upgraded, and the new binary completes the starts.
@@ -101,31 +101,31 @@ func operate(ctx context.Context, t Table, verb ops.Verb, name string) ops.Repor
 	return report
 }
 
-func stopAll(ctx context.Context, t Table, _ string) string {
-	if err := operate(ctx, t, ops.Stop, "all").Err(); err != nil {
+func stopAll(ctx context.Context, c *Config, _ string) string {
+	if err := operate(ctx, c, ops.Stop, "all").Err(); err != nil {
 		return faultMessage(err)
 	}
 	return "All stopped at " + ctime()
 }
 
 // restartAll leaves it to the table on the page to show which starts have failed, as Supervisor does.
-func restartAll(ctx context.Context, t Table, _ string) string {
-	if err := operate(ctx, t, ops.Restart, "all").Err(); err != nil {
+func restartAll(ctx context.Context, c *Config, _ string) string {
+	if err := operate(ctx, c, ops.Restart, "all").Err(); err != nil {
 		return faultMessage(err)
 	}
 	return "All restarted at " + ctime()
 }
 
-func start(ctx context.Context, t Table, name string) string {
-	return describeStart(operate(ctx, t, ops.Start, control.Literal(name)), name, "started")
+func start(ctx context.Context, c *Config, name string) string {
+	return describeStart(operate(ctx, c, ops.Start, control.Literal(name)), name, "started")
 }
 
-func restart(ctx context.Context, t Table, name string) string {
-	return describeStart(operate(ctx, t, ops.Restart, control.Literal(name)), name, "restarted")
+func restart(ctx context.Context, c *Config, name string) string {
+	return describeStart(operate(ctx, c, ops.Restart, control.Literal(name)), name, "restarted")
 }
 
-func stop(ctx context.Context, t Table, name string) string {
-	report := operate(ctx, t, ops.Stop, control.Literal(name))
+func stop(ctx context.Context, c *Config, name string) string {
+	report := operate(ctx, c, ops.Stop, control.Literal(name))
 	for _, e := range report.Events {
 		if e.Status != rpc.Success {
 			return faultMessage(e.Fault())
@@ -155,8 +155,8 @@ func describeStart(report ops.Report, name, success string) string {
 	return fmt.Sprintf("Process %s %s", name, success)
 }
 
-func clearLog(ctx context.Context, t Table, name string) string {
-	if _, err := t.Call(ctx, "supervisor.clearProcessLogs", []any{name}); err != nil {
+func clearLog(ctx context.Context, c *Config, name string) string {
+	if _, err := c.Table.Call(ctx, "supervisor.clearProcessLogs", []any{name}); err != nil {
 		return faultMessage(err)
 	}
 	return fmt.Sprintf("Log for %s cleared", name)

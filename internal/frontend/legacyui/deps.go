@@ -13,6 +13,7 @@ type Deps struct {
 	*base.Hooks
 	Table      *rpc.Table
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
 	Supervisor *supervisor.Supervisor
 }
 

@@ -120,6 +120,7 @@ func converse(t *testing.T, h http.Handler) net.Conn {
 		if err := <-done; !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
 			t.Error(err)
 		}
+		synctest.Sleep(time.Second) // The server lingers before it closes a connection with an unread body.
 	})
 	return client
 }

@@ -24,10 +24,12 @@ type Part struct {
 func (p *Part) Open() error {
 	deps := p.deps
 	cfg := Config{
-		Table:     deps.Table,
-		Processes: deps.Supervisor.Processes,
-		Version:   base.SupervisorVersion,
-		Log:       deps.Log.Logger,
+		Table:      deps.Table,
+		Processes:  deps.Supervisor.Processes,
+		Supervisor: deps.Supervisor,
+		View:       deps.Scheduler.View,
+		Version:    base.SupervisorVersion,
+		Log:        deps.Log.Logger,
 	}
 	if deps.Cluster != nil {
 		cfg.Processes = func() []supervisor.Process { return api.ListedProcesses(deps.Supervisor, deps.Cluster.View()) }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/access/listener/loglimit"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/markup"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -36,6 +37,9 @@ type Config struct {
 	Processes func() []supervisor.Process // returns the processes in display order
 	Version   string                      // the Supervisor version shown in the footer
 	Log       *slog.Logger
+	// Supervisor and View, the current view of the node's scheduler, provide the dependencies. Both may be nil together.
+	Supervisor *supervisor.Supervisor
+	View       func() *cluster.View
 	// GetActions controls whether a GET request may run an action.
 	GetActions config.GetActions
 	// TailLimit is the default number of log bytes on the tail page (tail_limit).

@@ -45,12 +45,16 @@ func (p *Part) Open() error {
 		}
 		return rest.New(cfg)
 	}
+	patterns := base.PatternsBelow(rest.Roots())
+	for _, root := range rest.Roots() {
+		patterns = append(patterns, "//"+root+"/*") // The gateway redirects a client whose base URL ends with a slash.
+	}
 	deps.HandleAt(base.REST|base.SelfAuthorizing, func(l *base.Listener) (http.Handler, error) {
 		if l.IsRESTOnly {
 			return nil, nil
 		}
 		return gateway(l)
-	}, base.PatternsBelow(rest.Roots())...)
+	}, patterns...)
 	deps.HandleAt(base.REST|base.SelfAuthorizing, func(l *base.Listener) (http.Handler, error) {
 		if !l.Serves("supvisors") {
 			return nil, nil

@@ -8,7 +8,7 @@ import (
 )
 
 // Version is the version of all programs of this module.
-const Version = "0.7.0"
+const Version = "0.8.0"
 
 // Commit returns the commit that a program was built from, "" when the toolchain does not know it.
 func Commit() string {

@@ -1,2 +1,2 @@
-// Package build reports the version and the commit of the running binary.
+// Package build reports the version and the commit of the running binary, and the releases that it works with.
 package build

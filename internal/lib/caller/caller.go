@@ -36,6 +36,13 @@ type Caller struct {
 	Rollback string `json:"rollback,omitempty"`
 }
 
+// TokenPrefix begins the User of a caller who has logged in with a token.
+const TokenPrefix = "token:"
+
+// HasName reports whether a value of Caller.User is the name that a person has asked for. The name of a token needs no
+// TokenPrefix.
+func HasName(user, name string) bool { return user == name || user == TokenPrefix+name }
+
 // MayUseNode reports whether the caller may act on the node with this nick.
 func (c Caller) MayUseNode(nick string) bool {
 	return c.Nodes == "" || slices.Contains(strings.Split(c.Nodes, ","), nick)

@@ -5,6 +5,12 @@ import (
 	"syscall"
 )
 
+// NamesNoSpace reports whether a text has the system's message for a full disk. It is for errors of which only the text
+// is left, and for the output of programs.
+func NamesNoSpace(text string) bool {
+	return strings.Contains(strings.ToLower(text), syscall.ENOSPC.Error())
+}
+
 // Remedy returns the advice for a failed write, as a clause in the imperative. It searches the text of the error for
 // the message of an errno, because other nodes and earlier releases send only that text.
 func Remedy(failure string) string {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 )
 
 // A RefusedError reports a link that was not followed because another user may have planted it.
@@ -33,7 +35,7 @@ func (e *RefusedError) Hint() string {
 	if e.Hard {
 		return "remove it, or replace it by a copy if it is intended"
 	}
-	return "remove the link, or if it is intended, run chown -h root " + e.Link
+	return "remove the link, or if it is intended, run chown -h root " + shellword.Quote(e.Link)
 }
 
 // AsRefused returns the [*RefusedError] that err wraps, or nil.

@@ -2,10 +2,7 @@ package timespec
 
 import (
 	"fmt"
-	"regexp"
-	"strconv"
 	"strings"
-	"sync"
 	"time"
 )
 
@@ -13,22 +10,11 @@ import (
 var layouts = []string{time.RFC3339, "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05",
 	"2006-01-02T15:04", time.DateOnly}
 
-var durationPattern = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$`)
-})
-
 // Parse parses a point in time: a duration before now (90s, 10m, 1h30m, 2d), an RFC 3339 timestamp, a date with
 // an optional time, or a time of day. A time of day means its most recent occurrence.
 func Parse(text string, now time.Time) (time.Time, error) {
 	text = strings.TrimSpace(text)
-	if parts := durationPattern().FindStringSubmatch(strings.ToLower(text)); parts != nil && text != "" {
-		total := 0.0
-		for i, unit := range []float64{24 * 3600, 3600, 60, 1} {
-			if parts[i+1] != "" {
-				n, _ := strconv.ParseFloat(parts[i+1], 64) // The pattern only matches digits.
-				total += n * unit
-			}
-		}
+	if total, ok := parseWithUnit(strings.ToLower(text)); ok {
 		if total > 200*365*24*3600 { // A time.Duration overflows at about 292 years.
 			return time.Time{}, fmt.Errorf("%s is too long ago", text)
 		}

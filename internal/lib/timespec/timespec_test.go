@@ -11,6 +11,7 @@ func TestParse(t *testing.T) {
 	for text, want := range map[string]time.Time{
 		"90s":                       now.Add(-90 * time.Second),
 		"1H30m":                     now.Add(-90 * time.Minute),
+		"1.5h":                      now.Add(-90 * time.Minute),
 		" 2d ":                      now.Add(-48 * time.Hour),
 		"2026-12-18T08:00:00Z":      time.Date(2026, 12, 18, 8, 0, 0, 0, time.UTC),
 		"2026-12-18T09:00:00 01:00": time.Date(2026, 12, 18, 8, 0, 0, 0, time.UTC),
@@ -24,7 +25,7 @@ func TestParse(t *testing.T) {
 			t.Errorf("%q: %v, %v, want %v", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "soonish", "10", "1m2h", "25:00", "2026-13-01", "999999999999999999999d", "-5m"} {
+	for _, text := range []string{"", "soonish", "10", "1..h", "25:00", "2026-13-01", "999999999999999999999d", "-5m"} {
 		if got, err := Parse(text, now); err == nil {
 			t.Errorf("%q is %v", text, got)
 		}

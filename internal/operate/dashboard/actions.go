@@ -26,6 +26,13 @@ type action struct {
 	isAsync bool
 	// needsAdmin is set if the action changes the daemon or the cluster.
 	needsAdmin bool
+	// subject says what the action changes for good. isStart is set if it leaves running processes alone.
+	subject subject
+	isStart bool
+	// schedule says what the action does to the schedules of the jobs in its subject.
+	schedule scheduleEffect
+	// cancel names the action that cancels this one while it runs, if any. See Job.Cancel.
+	cancel string
 }
 
 func (a action) access() rpc.Access {
@@ -44,11 +51,45 @@ type task struct {
 	messages map[string]string
 }
 
+// The start of a job runs it, and its stop pauses it. These two actions therefore have two names each.
+var (
+	startAction = action{
+		needsTarget: true,
+		run:         (*Dashboard).start,
+		predict:     scenario.startOne,
+		subject:     oneProcess,
+		isStart:     true,
+		schedule:    resumesSchedule,
+		cancel:      "stop",
+	}
+	stopAction = action{
+		needsTarget: true,
+		run:         (*Dashboard).stop,
+		predict:     scenario.stopOne,
+		subject:     oneProcess,
+		schedule:    pausesSchedule,
+	}
+)
+
 // actions maps the action name in a JobRequest to its implementation.
 var actions = map[string]action{
-	"start":   {needsTarget: true, run: (*Dashboard).start, predict: scenario.startOne},
-	"stop":    {needsTarget: true, run: (*Dashboard).stop, predict: scenario.stopOne},
-	"restart": {needsTarget: true, run: (*Dashboard).restart, predict: scenario.restartOne},
+	"start": startAction,
+	"stop":  stopAction,
+	"restart": {
+		needsTarget: true,
+		run:         (*Dashboard).restart,
+		predict:     scenario.restartOne,
+		subject:     oneProcess,
+		schedule:    resumesSchedule,
+	},
+	"run":   startAction,
+	"pause": stopAction,
+	"resume": {
+		needsTarget: true,
+		run:         (*Dashboard).resume,
+		subject:     oneProcess,
+		schedule:    resumesSchedule,
+	},
 	"signal": {
 		needsTarget: true,
 		run: func(d *Dashboard, ctx context.Context, r task) error {
@@ -61,18 +102,51 @@ var actions = map[string]action{
 			return d.callOnNodes(ctx, d.targetNodes(r.JobRequest, false), "supervisor.clearProcessLogs", r.Target)
 		},
 	},
-	"start_application": {needsTarget: true, run: (*Dashboard).startApplication, predict: scenario.startApplication},
-	"stop_application":  {needsTarget: true, run: (*Dashboard).stopApplication, predict: scenario.stopApplication},
+	"start_application": {
+		needsTarget: true,
+		run:         (*Dashboard).startApplication,
+		predict:     scenario.startApplication,
+		subject:     wholeApplication,
+		isStart:     true,
+		cancel:      "stop",
+	},
+	"stop_application": {
+		needsTarget: true,
+		run:         (*Dashboard).stopApplication,
+		predict:     scenario.stopApplication,
+		subject:     wholeApplication,
+		schedule:    pausesSchedule,
+	},
 	"restart_application": {
 		needsTarget: true,
 		run:         (*Dashboard).restartApplication,
 		predict:     scenario.restartApplication,
+		subject:     wholeApplication,
+		schedule:    keepsSchedule,
 	},
-	"start_group":   {needsTarget: true, run: (*Dashboard).startGroup, predict: scenario.startGroup},
-	"stop_group":    {needsTarget: true, run: (*Dashboard).stopGroup, predict: scenario.stopGroup},
-	"restart_group": {needsTarget: true, run: (*Dashboard).restartGroup, predict: scenario.restartGroup},
-	"start_all":     {run: (*Dashboard).startNode, predict: scenario.startNode},
-	"stop_all":      {run: (*Dashboard).stopNode, predict: scenario.stopNode},
+	"start_group": {
+		needsTarget: true,
+		run:         (*Dashboard).startGroup,
+		predict:     scenario.startGroup,
+		subject:     groupOfNode,
+		isStart:     true,
+		cancel:      "stop",
+	},
+	"stop_group": {
+		needsTarget: true,
+		run:         (*Dashboard).stopGroup,
+		predict:     scenario.stopGroup,
+		subject:     groupOfNode,
+		schedule:    pausesSchedule,
+	},
+	"restart_group": {
+		needsTarget: true,
+		run:         (*Dashboard).restartGroup,
+		predict:     scenario.restartGroup,
+		subject:     groupOfNode,
+	},
+	"start_all": {run: (*Dashboard).startNode, predict: scenario.startNode, subject: allOfNode, cancel: "stop"},
+	"stop_all":  {run: (*Dashboard).stopNode, predict: scenario.stopNode, subject: allOfNode, schedule: pausesSchedule},
 	"restart_node": {
 		needsAdmin: true,
 		run:        methodAction("supervisor.restart"),
@@ -85,15 +159,16 @@ var actions = map[string]action{
 		predict:    scenario.stopNode,
 		isAsync:    true,
 	},
-	"drain":   {needsAdmin: true, needsNode: true, needsCluster: true, run: (*Dashboard).drain},
+	"drain":   {needsAdmin: true, needsNode: true, needsCluster: true, run: (*Dashboard).drain, cancel: "undrain"},
 	"undrain": {needsAdmin: true, needsNode: true, needsCluster: true, run: (*Dashboard).undrain},
 	"update":  {needsAdmin: true, run: (*Dashboard).update},
-	"enable":  {needsTarget: true, needsCluster: true, run: programAction("supvisors.enable")},
+	"enable":  {needsTarget: true, needsCluster: true, run: programAction("supvisors.enable"), subject: oneProgram},
 	"disable": {
 		needsTarget:  true,
 		needsCluster: true,
 		run:          programAction("supvisors.disable"),
 		predict:      scenario.disable,
+		subject:      oneProgram,
 	},
 	"conciliate": {
 		needsCluster: true,
@@ -110,7 +185,13 @@ var actions = map[string]action{
 			return d.stopPlaces(ctx, r.Stops)
 		},
 	},
-	"stop_copy": {needsTarget: true, needsNode: true, predict: scenario.stopOne, run: (*Dashboard).stop},
+	"stop_copy": {
+		needsTarget: true,
+		needsNode:   true,
+		predict:     scenario.stopOne,
+		run:         (*Dashboard).stop,
+		subject:     oneProcess,
+	},
 	"restart_sequence": {
 		needsCluster: true,
 		predict:      scenario.startCluster,
@@ -162,8 +243,30 @@ func (d *Dashboard) stop(ctx context.Context, r task) error {
 	return d.operate(ctx, ops.Stop, control.Literal(r.Target), r.Node)
 }
 
+// resume resumes the schedule of a job without running it.
+func (d *Dashboard) resume(ctx context.Context, r task) error {
+	r.messages[""] = "the schedule of " + r.Target + " is active"
+	if program, _ := d.replicasOf(d.current()).FindReplicas(process.ParseNamespec(r.Target)); program != nil {
+		if !program.Options.IsJob {
+			return fmt.Errorf("%s is no job", r.Target)
+		}
+		// As in the shell's start of a group, the job is selected, but not named.
+		o := d.newOperation(control.Literal(r.Target))
+		if r.Node != "" && program.Options.IsOnAllNodes {
+			o = d.newOperation(control.Literal(r.Target), r.Node)
+		}
+		o.request.Typed = []string{program.Name.Group + ":*"}
+		return o.run(ctx, ops.Start)
+	}
+	_, err := d.call(ctx, r.Node, "ops.resumeJob", r.Target, r.Node == "")
+	return err
+}
+
 // restart restarts a process on its current nodes, unless the Forecast leaves the choice of node to the rules.
 func (d *Dashboard) restart(ctx context.Context, r task) error {
+	if r.turns.names != nil {
+		return d.restartInTurn(ctx, r)
+	}
 	name, first := control.Literal(r.Target), r.Starts[0]
 	program, _ := d.current().FindReplicas(process.ParseNamespec(r.Target))
 	switch {

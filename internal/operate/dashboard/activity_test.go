@@ -30,7 +30,7 @@ func TestActivityCountsEachDeployOnce(t *testing.T) {
 	}
 }
 
-// The first roll-out has lost its Master, the second has not, and the third had a Master of release 0.4.
+// The first roll-out has lost its Master, the second has not, and release 0.4 has stored the records of the third.
 func TestActivityCountsReportedDeploys(t *testing.T) {
 	all := story("n2 a", "n3 a", "n2 b", "n1 b", "n3 b", "n1 c", "n2 c")
 	for i := range all {

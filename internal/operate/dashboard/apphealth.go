@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -10,9 +11,15 @@ import (
 // HealthByApp holds the health of each application. A published map is never changed.
 type HealthByApp map[string]doctor.AppHealth
 
-// unknownHealth is the health of an application while the node does not know which replicas and managed processes
-// run. ops.apps fails in that situation.
-const unknownHealth doctor.AppHealth = "unknown"
+// The pages have these words besides those of ops.apps.
+const (
+	// unknownHealth is the health of an application while the node does not know which replicas and managed processes
+	// run. ops.apps fails in that situation.
+	unknownHealth doctor.AppHealth = "unknown"
+	// startingHealth and restartingHealth replace degraded and down while [doctor.IsStartingNormally].
+	startingHealth   doctor.AppHealth = "starting"
+	restartingHealth doctor.AppHealth = "restarting"
+)
 
 // judgeApps returns the health of each application. It reads the processes from shown, and the programs with replicas
 // from scheduler. The two Views differ on a standalone supervisor.
@@ -36,15 +43,28 @@ func judgeApps(shown, scheduler *cluster.View, found doctor.List) HealthByApp {
 		members[p.Name.Group] = m
 	}
 	isPlacementKnown := scheduler.CheckFromDistribution() == nil
+	shown = doctor.WithNeededVerdicts(shown)
 	health := HealthByApp{}
 	for name, m := range members {
 		if !isPlacementKnown && len(m.Programs)+len(m.Managed) > 0 {
 			health[name] = unknownHealth
 		} else {
-			health[name] = doctor.JudgeApplication(m, found.OfApp(name))
+			health[name] = judgeApp(shown, m, found.OfApp(name))
 		}
 	}
 	return health
+}
+
+func judgeApp(v *cluster.View, m doctor.Members, problems []doctor.Problem) doctor.AppHealth {
+	health := doctor.JudgeApplication(m, problems)
+	isLacking := health == doctor.AppDegraded || health == doctor.AppDown
+	switch {
+	case !isLacking || !doctor.IsStartingNormally(v, m, problems):
+		return health
+	case slices.ContainsFunc(m.Programs, func(p *cluster.ProgramView) bool { return p.IsRestarting }):
+		return restartingHealth
+	}
+	return startingHealth
 }
 
 // publishHealth updates d.health and d.counts, and sends them to the clients if either has changed. The caller holds

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -22,7 +21,8 @@ func (d *Dashboard) startApplication(ctx context.Context, r task) error {
 	case r.usesSequence || d.current().Application(r.Target) == nil: // the call rejects an unknown name
 		return d.callChecked(ctx, "", "supvisors.start_application", d.strategy(r.JobRequest), r.Target, true)
 	case len(r.Starts) == 0 && len(r.resumes) == 0 && len(d.current().ProgramsOf(r.Target)) == 0:
-		return errors.New("all processes that start with the application are already running")
+		r.messages[""] = "all processes that start with the application are already running"
+		return r.halt
 	}
 	return d.startWithReplicas(ctx, r)
 }
@@ -38,38 +38,6 @@ func (d *Dashboard) stopApplication(ctx context.Context, r task) error {
 	return d.callChecked(ctx, "", "supvisors.stop_application", r.Target, true)
 }
 
-// restartApplication stops an application and starts its start_sequence and all other processes that were
-// running. In a cluster it calls Supvisors' methods, as the command restart_application does, because only those apply
-// the stop_sequence and the starting strategy. An app restarts replica by replica instead.
-func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
-	if r.inTurn != nil {
-		return d.restartApp(ctx, r)
-	}
-	if !d.fixed.Clustered {
-		return d.restartGroup(ctx, r)
-	}
-	ctx, done := supervisor.ForRestart(ctx)
-	defer done()
-	if !r.usesSequence {
-		if err := d.stopForRestart(ctx, r); err != nil {
-			return err
-		}
-		return d.startWithReplicas(ctx, r)
-	}
-	err := d.callChecked(ctx, "", "supvisors.restart_application", d.strategy(r.JobRequest), r.Target, true)
-	v := d.newest() // An application that stays together may have moved.
-	byHand := slices.DeleteFunc(slices.Clone(r.Starts), func(p Place) bool { return p.Node == "" && !isKeptForUsers(v, p) })
-	return errors.Join(err, d.startPlaces(ctx, r, withoutForbiddenNodes(v, byHand)))
-}
-
-// stopForRestart stops an application. If that would interrupt a manual task, it stops the other processes one by one.
-func (d *Dashboard) stopForRestart(ctx context.Context, r task) error {
-	if r.keepsTasks {
-		return d.stopPlaces(ctx, r.Stops)
-	}
-	return d.stopApplication(ctx, r)
-}
-
 // startGroup starts a group in the supervisor's priority order. If some processes must stay stopped, or if the
 // group has a start sequence, it starts the processes that the Forecast lists.
 func (d *Dashboard) startGroup(ctx context.Context, r task) error {
@@ -83,11 +51,19 @@ func (d *Dashboard) stopGroup(ctx context.Context, r task) error {
 	return d.operate(ctx, ops.Stop, r.Target+":*", r.Node)
 }
 
-// restartGroup restarts a group on one node. Processes that the Forecast does not list stay stopped.
+// restartGroup restarts a group on one node, and its replicas last. Processes that the Forecast does not list stay
+// stopped.
 func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
-	if r.inTurn != nil {
-		return d.restartApp(ctx, r, r.Node)
+	if r.turns.names == nil || len(r.Stops)+len(r.Starts)+len(r.resumes) > 0 {
+		if err := d.restartPlainMembers(ctx, r); err != nil {
+			return err
+		}
 	}
+	return d.restartInTurn(ctx, r, r.Node)
+}
+
+// restartPlainMembers is the part of restartGroup for the processes that are no replicas.
+func (d *Dashboard) restartPlainMembers(ctx context.Context, r task) error {
 	if !r.restartsSequence {
 		return d.restartOnNode(ctx, r, slices.Concat(r.Starts, r.resumes), r.keepsTasks)
 	}

@@ -20,6 +20,7 @@ var routeAccess = map[string]rpc.Access{
 	"POST /ui/api/ops/{deed}":      rpc.Read, // the RPC method authorizes, and logs rejections in the history
 	"POST /ui/api/config/{method}": rpc.Read, // the RPC method authorizes the call
 	"POST /ui/api/jobs":            rpc.Act,  // the minimum; serveNewJob checks each action
+	"POST /ui/api/batch":           rpc.Act,  // the same
 }
 
 // restrictedRoutes lists the routes that are open to users who may access only some programs, each with a check
@@ -34,6 +35,7 @@ var restrictedRoutes = map[string]func(user caller.Caller, q url.Values) bool{
 	"POST /ui/api/stream/{conn}":   allowAlways,
 	"GET /ui/api/jobs":             allowAlways,
 	"POST /ui/api/jobs":            allowAlways,
+	"POST /ui/api/batch":           allowAlways,
 	"GET /ui/api/activity":         allowAlways,
 	"GET /ui/api/releases":         allowAlways,
 	"GET /ui/api/app/failed":       allowAlways,
@@ -136,7 +138,7 @@ func (o accessFilter) filterSnapshot(s *Snapshot) *Snapshot {
 		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
 		s.Health = o.filterHealth(s.Health)
 		s.Counts = o.filterCounts(s.Counts)
-		s.Cluster.Loss = nil
+		o.filterCluster(&s.Cluster)
 	}
 	if s != nil {
 		o.filterProblems(&s.Problems)
@@ -144,8 +146,14 @@ func (o accessFilter) filterSnapshot(s *Snapshot) *Snapshot {
 	return s
 }
 
+func (o accessFilter) filterCluster(c *Cluster) {
+	c.Loss = nil
+	c.Disabled = filter(o, c.Disabled, func(p *DisabledProgram) bool { return o.MayAccess(p.Name) })
+}
+
 func (o accessFilter) filterNode(n *Node) bool {
 	n.Held = filter(o, n.Held, func(name *string) bool { return o.MayAccess(*name) })
+	n.Draining = filter(o, n.Draining, func(name *string) bool { return o.MayAccess(*name) })
 	n.Locks = filter(o, n.Locks, func(name *string) bool { return o.MayAccessAll(*name) })
 	return true
 }
@@ -172,9 +180,14 @@ func (o accessFilter) allowsEvent(m *Moment) bool {
 	return m.Kind == "cluster"
 }
 
-// allowsJob reports whether the user requested the job or may access its target.
+// allowsJob reports whether the user requested the job or may access its target. It removes the end of the log from
+// another user's job, because that user may have read the lines of other programs in a shared file.
 func (o accessFilter) allowsJob(j *Job) bool {
-	return j.User == nameOf(o.Caller) || o.allowsRequest(j.JobRequest) && j.Target != ""
+	if o.isUnrestricted() || j.User == nameOf(o.Caller) {
+		return true
+	}
+	j.Tail = ""
+	return o.allowsRequest(j.JobRequest) && j.Target != ""
 }
 
 // allowsRequest reports whether the user may access the target of r. An action without a target applies only to
@@ -215,7 +228,7 @@ func (o accessFilter) filterMessage(m message) (message, bool) {
 			c.Health = o.filterHealth(c.Health)
 			c.Counts = o.filterCounts(c.Counts)
 			if c.Cluster != nil && !o.isUnrestricted() {
-				c.Cluster.Loss = nil
+				o.filterCluster(c.Cluster)
 			}
 			if c.Problems != nil {
 				o.filterProblems(c.Problems)

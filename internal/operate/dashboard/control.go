@@ -23,6 +23,8 @@ func (d *Dashboard) operate(ctx context.Context, verb ops.Verb, name string, ide
 type operation struct {
 	runner  control.Runner
 	request ops.Request
+	// messages receives, by process, the reason for each failure. It may be nil.
+	messages map[string]string
 }
 
 // newOperation takes the same name and identifiers as operate.
@@ -34,7 +36,9 @@ func (d *Dashboard) newOperation(name string, identifiers ...string) operation {
 		request.Nodes = append(request.Nodes, nick)
 		byNick[nick] = identifier
 	}
-	runner := api.NewRunner(func(ctx context.Context, nick, method string, args []any) (any, error) {
+	runner := api.NewRunner(d.cfg.Supervisor, d.current, func(
+		ctx context.Context, nick, method string, args []any,
+	) (any, error) {
 		identifier, isChosen := byNick[nick]
 		if !isChosen && nick != "" {
 			found := d.current().Resolve(nick)
@@ -53,6 +57,10 @@ func (o operation) run(ctx context.Context, verb ops.Verb) error {
 	var failures []string
 	var fault error // fault is the first failure of the name as a whole.
 	o.runner.Observe = func(e ops.Event) error {
+		if e.IsFailure() && o.messages != nil {
+			_, hint := ops.CutHint(e.Text)
+			o.messages[e.Name] = cmp.Or(hint, e.Text)
+		}
 		switch {
 		case e.Kind == ops.EventWarning: // Shown as a failure, because a success notice might vanish unread.
 			failures = append(failures, e.Text)

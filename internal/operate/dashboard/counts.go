@@ -13,12 +13,23 @@ import (
 // The pages take every count of replicas from this map, including the count in the impact of a problem. The list of
 // problems and the API's responses are seconds older than the event stream, so their counts would disagree with it
 // during a crash loop.
-type CountByProgram map[string]doctor.ReplicaCount
+type CountByProgram map[string]ProgramCount
+
+// ProgramCount counts the replicas of a program.
+type ProgramCount struct {
+	doctor.ReplicaCount
+	Running int `json:"running"` // the desired replicas that are RUNNING, even if they do not serve well
+	Stopped int `json:"stopped"` // the replicas of a service that stay down until a user starts them
+}
 
 func countPrograms(scheduler *cluster.View) CountByProgram {
 	counts := CountByProgram{}
 	for _, p := range scheduler.Programs {
-		counts[p.Name.String()] = doctor.CountReplicas(p)
+		count := ProgramCount{ReplicaCount: doctor.CountReplicas(p), Running: p.Running}
+		if p.IsService() {
+			count.Stopped = len(p.RegularReplicas()) - p.Desired
+		}
+		counts[p.Name.String()] = count
 	}
 	return counts
 }
@@ -26,7 +37,7 @@ func countPrograms(scheduler *cluster.View) CountByProgram {
 // filterCounts returns the counts of the programs whose problems the user may see.
 func (o accessFilter) filterCounts(all CountByProgram) CountByProgram {
 	kept := maps.Clone(all)
-	maps.DeleteFunc(kept, func(name string, _ doctor.ReplicaCount) bool {
+	maps.DeleteFunc(kept, func(name string, _ ProgramCount) bool {
 		subject := doctor.Problem{Name: name, App: process.ParseNamespec(name).Group}
 		return !subject.IsVisibleTo(o.Caller)
 	})

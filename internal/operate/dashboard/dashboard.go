@@ -54,6 +54,7 @@ type Config struct {
 	WatchReplicas func(size int) *node.Watch
 	// RulesRead returns the rules files and the problems found in them. It may be nil.
 	RulesRead func() (files []string, problems []rules.Problem)
+	Logs      api.LogAccess
 	MainLog   func() (path string, err error)
 	Version   string
 	Versions  api.AppVersions
@@ -301,7 +302,7 @@ func (d *Dashboard) diffViews(before, v *cluster.View) (c Change, changed bool) 
 	known := before.Applications
 	for _, n := range v.Instances {
 		was := before.Instance(n.Identifier)
-		if was != n {
+		if was != n || !slices.Equal(doctor.AwaitedByDrain(before, n), doctor.AwaitedByDrain(v, n)) {
 			c.Nodes = append(c.Nodes, s.node(n))
 		}
 		if was != nil && was.Nick != n.Nick {

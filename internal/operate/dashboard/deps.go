@@ -19,6 +19,7 @@ type Deps struct {
 	Cluster     *clusternode.Cluster // Cluster is nil for a standalone daemon.
 	Scheduler   clusternode.Scheduler
 	Supervisor  *supervisor.Supervisor
+	Logs        api.LogAccess
 	ProblemList doctor.Lister
 	Versions    api.AppVersions
 	Rollouts    Rollouts

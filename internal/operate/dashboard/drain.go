@@ -13,10 +13,6 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-func drained(n *cluster.InstanceView) bool {
-	return n.KeepUnmovable && n.State == cluster.InstanceRunning
-}
-
 // drainedBy returns the user who drained a node, or "" if the node does not report one.
 func drainedBy(n *cluster.InstanceView) string {
 	if n.Drain == nil {
@@ -67,18 +63,29 @@ func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobReq
 	return f, nil
 }
 
-// drain drains a node and waits until its processes have moved. It fails if any of them is not running
-// afterwards.
+// drain drains a node and waits until its processes have moved. Like the shell's drain, it fails if any of them
+// stays or is not running afterwards, and then names only those.
 func (d *Dashboard) drain(ctx context.Context, r task) error {
 	change, err := d.changeNode(ctx, "ops.drain", pattern.Quote(r.Node), true)
+	if change.State == cluster.Serving.String() {
+		r.messages[""] = "the drain of " + change.Node + " was cancelled"
+		return nil
+	}
 	if err != nil {
 		return err
 	}
+	listed, failed := change.Processes, change.Failures()
+	if len(failed) > 0 {
+		listed = failed
+	}
 	var places []Place
-	for _, p := range change.Processes {
+	for _, p := range listed {
 		places = append(places, Place{Process: p.Name, Node: p.Node, Why: p.Reason})
 	}
 	text := change.Node + " is drained"
+	if slices.ContainsFunc(places, func(p Place) bool { return p.Node == change.Node }) {
+		text = change.Node + " is still draining"
+	}
 	if len(places) > 0 {
 		text += ": " + renderer{}.joinPlacements(places, func(p Place) string {
 			switch p.Node {
@@ -87,10 +94,13 @@ func (d *Dashboard) drain(ctx context.Context, r task) error {
 			case change.Node:
 				return p.Process + " stays, " + p.Why
 			}
+			if p.Why != "" {
+				return p.Process + " has not moved to " + p.Node + ", " + p.Why
+			}
 			return p.Process + " runs on " + p.Node
 		})
 	}
-	if slices.ContainsFunc(places, func(p Place) bool { return p.Node == "" }) {
+	if len(failed) > 0 {
 		return errors.New(text)
 	}
 	r.messages[""] = text

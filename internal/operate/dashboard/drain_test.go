@@ -23,12 +23,12 @@ func TestDrainedBy(t *testing.T) {
 	}
 }
 
-// A drain fails if it leaves a process down, but not if a process stays.
+// A drain fails if it leaves a process down, or on the node.
 func TestDrainOutcome(t *testing.T) {
 	l := newLab(t, "", "loose")
 	for process, want := range map[ops.ProcessChange]string{
 		{Name: "a", Node: "the-n1"}:                    "the-n2 is drained: a runs on the-n1",
-		{Name: "a", Node: "the-n2", Reason: "no room"}: "the-n2 is drained: a stays, no room",
+		{Name: "a", Node: "the-n2", Reason: "no room"}: "failed: the-n2 is still draining: a stays, no room",
 		{Name: "a", Reason: "it is FATAL"}:             "failed: the-n2 is drained: a is down, it is FATAL",
 	} {
 		l.cfg.Table = rows(func(string, []any) (any, error) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/lib/timespec"
 	"github.com/supvisors/supvisors/internal/process"
@@ -76,7 +77,8 @@ func (f *entryFilter) passes(e *Entry) bool {
 	}
 	is := func(want, value string) bool { return want == "" || want == value }
 	text := strings.ToLower(e.Text + " " + e.User + " " + e.Process)
-	return is(f.kind, e.Kind) && is(f.node, e.Node) && is(f.app, e.App) && is(f.login, e.Login) &&
+	return is(f.kind, e.Kind) && is(f.node, e.Node) && is(f.app, e.App) &&
+		(f.login == "" || caller.HasName(e.Login, f.login)) &&
 		slices.Index(levels, e.Level) >= f.level &&
 		(f.names == "" || e.Process != "" && pattern.List(pattern.ExpandGroup(f.names)).Has(e.Process)) &&
 		e.Time >= node.Wall(f.since) && (f.until.IsZero() || e.Time <= node.Wall(f.until)) &&

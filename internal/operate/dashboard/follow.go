@@ -49,7 +49,7 @@ func (d *Dashboard) streamLog(ctx context.Context, l LogWatch, send func(LogChun
 		return fmt.Errorf("there is no node %s", l.Node)
 	}
 	if node == d.current().Self.Identifier {
-		t, err := d.openTail(l, send)
+		t, err := d.openTail(ctx, l, send)
 		if err != nil {
 			return err
 		}
@@ -87,10 +87,10 @@ func (d *Dashboard) servePeerFollow(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, "offset: "+err.Error())
 		return
 	}
-	since, _ := strconv.ParseFloat(q.Get("time"), 64) // nodes of older releases omit the time
+	since, _ := strconv.ParseFloat(q.Get("time"), 64) // zero stands for an unknown time
 	rc := http.NewResponseController(w)
 	documents := json.NewEncoder(flushWriter{w: w, rc: rc})
-	t, err := d.openTail(LogWatch{
+	t, err := d.openTail(r.Context(), LogWatch{
 		Process: q.Get("process"),
 		Channel: q.Get("channel"),
 		File:    q.Get("file"),
@@ -116,8 +116,8 @@ type tail struct {
 }
 
 // openTail opens a local log for following, starting at the position in l.
-func (d *Dashboard) openTail(l LogWatch, send func(LogChunk) error) (*tail, error) {
-	path, err := d.logPath(l.Process, l.Channel)
+func (d *Dashboard) openTail(ctx context.Context, l LogWatch, send func(LogChunk) error) (*tail, error) {
+	path, err := d.logPath(ctx, l.Process, l.Channel)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (d *Dashboard) openTail(l LogWatch, send func(LogChunk) error) (*tail, erro
 		t.log, err = logfile.Open(path, 0)
 	} else {
 		at := logfile.Position{Offset: l.Offset}
-		at.File, _ = strconv.ParseUint(l.File, 10, 64) // pages of older releases omit the file
+		at.File, _ = strconv.ParseUint(l.File, 10, 64) // zero stands for an unknown file
 		t.log, err = logfile.OpenAt(path, at, time.UnixMicro(int64(l.Time*1e6)))
 	}
 	return t, err

@@ -21,6 +21,8 @@ type Forecast struct {
 	Leaves []Place `json:"leaves"` // processes that remain stopped, with the reason
 	Stays  []Place `json:"stays"`  // processes that keep running on a drained node, with the reason
 	Jobs   []Place `json:"jobs"`   // scheduled jobs whose next run leaves a drained node
+	// Notes has the sentences that the user must read before the action. Only a response has them.
+	Notes []string `json:"notes"`
 	// usesSequence is set if the application is started as a whole by its start_sequence, not process by
 	// process.
 	usesSequence bool
@@ -28,14 +30,16 @@ type Forecast struct {
 	resumes []Place
 	// keepsTasks is set if a restart leaves a manual task running.
 	keepsTasks bool
+	// isByRules is set if package control restarts an application by its rules, which may still change the nodes.
+	isByRules bool
 	// completesSequence is set if the cluster orders some of the starts although usesSequence is false.
 	completesSequence bool
 	// restartsSequence is set if the cluster restarts the processes of a group that follow its sequence.
 	restartsSequence bool
 	// halt is not nil if a required program outside the action has failed, and keeps a process in Leaves.
 	halt error
-	// inTurn has the names with which an app is restarted replica by replica. It is nil for any other action.
-	inTurn []string
+	// turns has the replicas that restart in turn. Stops and Starts omit them, except in a response.
+	turns turns
 }
 
 // Place identifies a process on a node.
@@ -57,31 +61,40 @@ type scenario struct {
 
 // forecast predicts the effects of r in the cluster state v. A start whose node the rules choose has an empty
 // Node.
-func (d *Dashboard) forecast(v *cluster.View, r JobRequest) (f Forecast) {
+func (d *Dashboard) forecast(v *cluster.View, r JobRequest) Forecast {
+	if predict := actions[r.Action].predict; predict != nil {
+		return predict(d.newScenario(v, r))
+	}
+	return Forecast{}
+}
+
+func (d *Dashboard) newScenario(v *cluster.View, r JobRequest) scenario {
 	s := scenario{
 		renderer:     renderer{view: v},
 		JobRequest:   r,
 		isStandalone: !d.fixed.Clustered,
-		replicas:     v,
+		replicas:     d.replicasOf(v),
 		app:          &cluster.ApplicationView{},
 	}
-	if s.isStandalone && d.cfg.Replicas != nil {
-		s.replicas = d.cfg.Replicas()
-	}
-	if predict := actions[r.Action].predict; predict != nil {
-		ns := process.ParseNamespec(r.Target)
-		if app := v.Application(ns.Group); app != nil {
-			s.app = app
-			if p := app.Process(ns.Process); p != nil {
-				s.one = append(s.one, p)
-			}
+	ns := process.ParseNamespec(r.Target)
+	if app := v.Application(ns.Group); app != nil {
+		s.app = app
+		if p := app.Process(ns.Process); p != nil {
+			s.one = append(s.one, p)
 		}
-		if s.isStandalone {
-			s.Node = v.Self.Identifier
-		}
-		f = predict(s)
 	}
-	return f
+	if s.isStandalone {
+		s.Node = v.Self.Identifier
+	}
+	return s
+}
+
+// replicasOf returns the View that has the replicated programs. In a cluster that is v itself.
+func (d *Dashboard) replicasOf(v *cluster.View) *cluster.View {
+	if !d.fixed.Clustered && d.cfg.Replicas != nil {
+		return d.cfg.Replicas()
+	}
+	return v
 }
 
 // targetNode returns the requested node, which defaults to the local node.
@@ -100,6 +113,11 @@ func (s scenario) stopOne() Forecast { return Forecast{Stops: runningPlacements(
 // restartOne restarts a process on the same node, unless the request has a strategy or extra arguments. The
 // restart of a replica is left to the cluster.
 func (s scenario) restartOne() Forecast {
+	program, replicas := s.replicas.FindReplicas(process.ParseNamespec(s.Target))
+	isWholeProgram := program != nil && !program.Options.IsJob && (len(replicas) > 1 || len(s.one) == 0)
+	if isWholeProgram && s.Args == "" && (s.Node == "" || s.isStandalone) {
+		return Forecast{turns: s.turnsOfTarget()}
+	}
 	f := s.stopOne()
 	f.Starts = s.limitToOneCopy(f.Stops)
 	if s.Strategy != "" || s.Args != "" || len(f.Stops) == 0 || isReplica(s.view, s.Target) {
@@ -180,14 +198,12 @@ func (s scenario) leavingTasks(f Forecast) Forecast {
 	return f
 }
 
-// keepingTasks removes the manual tasks from the processes that a restart stops and starts. As in Supvisors, a restart
-// that follows the start sequence still stops the manual tasks that are not replicas.
+// keepingTasks removes the manual tasks from the processes that a restart stops and starts.
 func (s scenario) keepingTasks(f Forecast) Forecast {
-	isKept := func(p Place) bool { return s.isSkippedTask(p) && (!f.usesSequence || isReplica(s.view, p.Process)) }
-	f.keepsTasks = slices.ContainsFunc(f.Stops, isKept)
-	f.Stops = slices.DeleteFunc(f.Stops, isKept)
-	f.Starts = slices.DeleteFunc(f.Starts, isKept)
-	return s.leavingTasks(f)
+	f.keepsTasks = slices.ContainsFunc(f.Stops, s.isSkippedTask)
+	f.Stops = slices.DeleteFunc(f.Stops, s.isSkippedTask)
+	f.Starts = slices.DeleteFunc(f.Starts, s.isSkippedTask)
+	return f
 }
 
 // resumingJobs moves scheduled jobs from f.Starts to f.Leaves. An action that does not name a job only resumes
@@ -211,31 +227,6 @@ func (s scenario) stopApplication() Forecast {
 	return Forecast{Stops: runningPlacements(s.app.Processes, "")}
 }
 
-// restartApplication runs the start_sequence again. Running processes outside of the sequence restart on their
-// current nodes, unless the rules forbid those.
-func (s scenario) restartApplication() Forecast {
-	if f, isApp := s.restartInTurn(""); isApp {
-		return f
-	}
-	if s.isStandalone {
-		return s.restartGroup()
-	}
-	f := s.stopApplication()
-	f.usesSequence = s.app.HasStartSequence()
-	for _, p := range s.app.Processes {
-		// In a cluster, the stop ends the schedule of a job on all nodes, even between two runs.
-		resumesSchedule := !f.usesSequence && p.RunsOnSchedule()
-		startsInSequence := f.usesSequence && p.Rules.StartSequence > 0
-		if p.IsReplica || resumesSchedule || startsInSequence {
-			f.Starts = append(f.Starts, Place{Process: p.Namespec.String()})
-		} else {
-			f.Starts = append(f.Starts, s.limitToOneCopy(runningPlacements([]*cluster.ProcessView{p}, ""))...)
-		}
-	}
-	f.Starts = withoutForbiddenNodes(s.view, f.Starts)
-	return s.resumingJobs(s.keepingTasks(f))
-}
-
 func (s scenario) startGroup() Forecast {
 	f := s.leavingKeptProcesses(s.leavingTasks(s.startable(s.app)))
 	return s.completingSequences(s.resumingJobs(s.followingRules(f)))
@@ -246,9 +237,12 @@ func (s scenario) stopGroup() Forecast {
 }
 
 func (s scenario) restartGroup() Forecast {
-	if f, isApp := s.restartInTurn(s.targetNode()); isApp {
-		return f
-	}
+	f := s.withoutReplicas().restartPlainMembers()
+	f.turns = s.turnsOfApplication(s.targetNode())
+	return f
+}
+
+func (s scenario) restartPlainMembers() Forecast {
 	f := s.stopGroup()
 	f.Starts = slices.Clone(f.Stops)
 	// Stopping a group also suspends the schedules of its idle jobs, so those must be resumed.
@@ -268,7 +262,14 @@ func (s scenario) restartGroup() Forecast {
 }
 
 func (s scenario) startNode() Forecast {
-	return s.completingSequences(s.resumingJobs(s.startable(s.view.Applications...)))
+	f := s.startable(s.view.Applications...)
+	for _, place := range slices.Clone(f.Starts) {
+		program, _ := s.replicas.FindReplicas(process.ParseNamespec(place.Process))
+		if program != nil && program.IsManualTask {
+			f.leave(place, "it is a manual task")
+		}
+	}
+	return s.completingSequences(s.resumingJobs(f))
 }
 
 func (s scenario) stopNode() Forecast { return Forecast{Stops: s.allRunning(s.targetNode())} }
@@ -277,7 +278,7 @@ func (s scenario) stopCluster() Forecast { return Forecast{Stops: s.allRunning("
 
 func (s scenario) disable() Forecast {
 	return Forecast{Stops: slices.DeleteFunc(s.allRunning(s.Node), func(p Place) bool {
-		return infoAt(s.view, p).Program != s.Target
+		return s.qualifiedProgram(s.view.Process(process.ParseNamespec(p.Process))) != s.Target
 	})}
 }
 
@@ -365,6 +366,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 	// Starts without a node are grouped by rule. The application is set only if it starts as a whole.
 	type rule struct{ strategy, application string }
 	open := map[rule][]string{}
+	remarks := notes{renderer: renderer{view: v}, scope: userScope}
 	for _, request := range requests {
 		if err := d.resolveNode(&request); err != nil {
 			writeError(w, http.StatusBadRequest, err.Error())
@@ -388,7 +390,9 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 			writeError(w, http.StatusConflict, faultText(err))
 			return
 		}
-		all.Stops = append(all.Stops, f.Stops...)
+		remarks.add(d.newScenario(v, request), f)
+		all.Stops = append(append(all.Stops, f.Stops...), f.turns.stops...)
+		all.Starts = append(all.Starts, f.turns.starts...)
 		all.Leaves = append(all.Leaves, f.Leaves...)
 		all.Stays = append(all.Stays, f.Stays...)
 		all.Jobs = append(all.Jobs, filter(userScope, f.Jobs, userScope.allowsPlacement)...)
@@ -398,7 +402,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 				continue
 			}
 			if isReplica(v, p.Process) {
-				all.addReplicaStarts(v, p.Process)
+				d.addReplicaStarts(r.Context(), &all, p.Process, f.Stops)
 				continue
 			}
 			by := rule{strategy: cmp.Or(request.Strategy, d.strategyOf(process.ParseNamespec(p.Process).Group))}
@@ -418,6 +422,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+	all.Notes = remarks.sentences(all.Starts)
 	all.Stops = filter(userScope, all.Stops, userScope.allowsPlacement)
 	all.Starts = filter(userScope, all.Starts, userScope.allowsPlacement)
 	all.Leaves = filter(userScope, all.Leaves, userScope.allowsPlacement)
@@ -436,7 +441,6 @@ func (d *Dashboard) forecastShutdown(ctx context.Context, f Forecast, r JobReque
 	ends := cluster.WhatIfEnds{Node: cmp.Or(r.Node, d.current().Self.Identifier), Returns: r.Action == "restart_node"}
 	if ends.Returns {
 		var names []string
-		// Nodes of older releases do not have this method.
 		if value, err := d.call(ctx, r.Node, "ops.getBeginningProcesses"); err == nil {
 			_ = rpc.Assign(&names, value)
 		}

@@ -52,8 +52,8 @@ func TestForecast(t *testing.T) {
 		{"start_application", "set", "", "starts set:b@"},
 		{"stop_application", "shop", "", "stops shop:db@n1; stops shop:tool@n2"},
 		{"restart_application", "shop", "",
-			"stops shop:db@n1; stops shop:tool@n2; starts shop:db@; starts shop:tool@n2; starts shop:web@"},
-		{"restart_application", "set", "", "stops set:a@n2; stops set:a@n3; starts set:a@n2"},
+			"stops shop:db@n1; stops shop:tool@n2; starts shop:db@n1; starts shop:tool@n2; starts shop:web@"},
+		{"restart_application", "set", "", "stops set:a@n2; stops set:a@n3; starts set:a@; starts set:b@"},
 		{"restart_application", "free", "", "stops free:x@n1; stops free:x@n2; starts free:x@n1; starts free:x@n2"},
 		{"start_group", "set", "n1",
 			"leaves set:a@n1 it is up on the-n2 and the-n3; leaves set:b@n1 its program is disabled"},
@@ -97,12 +97,14 @@ func TestForecastOfRules(t *testing.T) {
 		!strings.HasSuffix(job.Tail, "n2 has no database") {
 		t.Errorf("%+v", job)
 	}
+	// As in the shell, the restart keeps app:one on its node, and starts app:bad too.
+	nodes[0].shows("app:bad", "FATAL")
 	if f := ask(`[{"action":"restart_application","target":"app"}]`); len(f.Stops) != 1 ||
-		!slices.Equal(f.Starts, f.Stops) {
+		!slices.Equal(f.Starts, []Place{{Process: "app:bad", Node: n2}, f.Stops[0]}) {
 		t.Errorf("%+v", f)
 	}
-	if job := nodes[0].done(`{"action":"restart_application","target":"app"}`); job.State != "done" ||
-		!strings.HasPrefix(job.Text, "started app:one on n") {
+	if job := nodes[0].done(`{"action":"restart_application","target":"app"}`); job.State != "failed" ||
+		!strings.HasPrefix(job.Text, "1 of 2 did not start: app:bad: ") {
 		t.Errorf("%+v", job)
 	}
 	at := ask(`[{"action":"stop","target":"app:one"}]`).Stops[0].Node
@@ -147,12 +149,13 @@ func TestApplicationLeavesManualTaskAlone(t *testing.T) {
 	}
 }
 
-// The stop of an application ends the schedules of its idle jobs, so a restart has to resume them.
-func TestRestartWithoutSequenceResumesIdleJobs(t *testing.T) {
-	l := newLab(t, `<application name="set"/>`, "set:backup")
-	l.info("n1", "set:backup", func(i *cluster.ProcessInfo) { i.Job = true })
-	f := l.forecast(l.current(), JobRequest{Action: "restart_application", Target: "set"})
-	if len(f.resumes) != 1 || f.resumes[0].Node != "" {
-		t.Errorf("the restart resumes %+v, want the job on all nodes", f.resumes)
+func TestRestartLeavesIdleJobsAlone(t *testing.T) {
+	for _, nextRun := range []float64{0, 1} {
+		l := newLab(t, `<application name="set"/>`, "set:backup")
+		l.info("n1", "set:backup", func(i *cluster.ProcessInfo) { i.Job, i.NextRun = true, nextRun })
+		f := l.forecast(l.current(), JobRequest{Action: "restart_application", Target: "set"})
+		if fate(f) != "" {
+			t.Errorf("with the next run %v, got %s, want a restart that leaves the job alone", nextRun, fate(f))
+		}
 	}
 }

@@ -296,7 +296,7 @@ func (l *lab) sequence(want ...string) {
 // idle.
 func TestSequence(t *testing.T) {
 	l := newLab(t, shop, "shop:cache", "shop:db", "shop:web")
-	l.peerModes("n2", func(m *cluster.Modes) { m.Starting = true })
+	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Jobs = true, []string{"shop"} })
 	l.process("n2", "shop:db", process.Starting)
 	l.sequence("start 1:shop:db STARTING@n2 2:shop:cache STOPPED waits 2:shop:web STOPPED waits")
 	l.process("n2", "shop:db", process.Running)
@@ -312,7 +312,7 @@ func TestSequence(t *testing.T) {
 	const done = "start 1:shop:db RUNNING@n2 2:shop:web FATAL@n3 again 1 (Exited too quickly; exit status 3 after 0.25 s on the-n3) 2:shop:cache RUNNING@n2"
 	l.sequence(done)
 	before := l.view
-	l.peerModes("n2", func(m *cluster.Modes) { m.Starting = false })
+	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Jobs = false, nil })
 	l.sequence(done + " ended")
 	if before.Application("shop") != l.view.Application("shop") {
 		t.Error("the end of the sequence came with a change of the application")
@@ -352,14 +352,14 @@ func TestSequenceOfCrashes(t *testing.T) {
 // An aborted start continues as a stop sequence.
 func TestSequenceTurns(t *testing.T) {
 	l := newLab(t, shop, "shop:db", "shop:web")
-	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Stopping = true, true })
+	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Stopping, m.Jobs = true, true, []string{"shop"} })
 	l.process("n2", "shop:db", process.Starting, process.Running)
 	l.process("n2", "shop:web", process.Starting, process.Stopping)
 	l.sequence("start 1:shop:db RUNNING@n2 2:shop:web STOPPING@n2 ended",
 		"stop 2:shop:web STOPPING@n2 1:shop:db RUNNING waits")
 	l.process("n2", "shop:web", process.Stopped)
 	l.process("n2", "shop:db", process.Stopping, process.Stopped)
-	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Stopping = false, false })
+	l.peerModes("n2", func(m *cluster.Modes) { m.Starting, m.Stopping, m.Jobs = false, false, nil })
 	l.sequence("start 1:shop:db RUNNING@n2 2:shop:web STOPPING@n2 ended",
 		"stop 2:shop:web STOPPED@n2 1:shop:db STOPPED@n2 ended")
 }

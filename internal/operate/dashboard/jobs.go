@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -77,33 +78,37 @@ func (d *Dashboard) serveJobs(w http.ResponseWriter, r *http.Request) {
 // serveNewJob starts a job and responds without waiting for it to finish.
 func (d *Dashboard) serveNewJob(w http.ResponseWriter, r *http.Request) {
 	var request JobRequest
-	if !readJSON(w, r, &request) {
+	if !readJSON(w, r, &request) || !d.admitRequest(w, r, &request) {
 		return
 	}
-	if fault := rpc.Permit(r.Context(), actions[request.Action].access()); fault != nil {
-		writeError(w, http.StatusForbidden, fault.Text)
-		return
-	}
-	if !accessFilterOf(r).allowsRequest(request) {
-		writeError(w, http.StatusForbidden, outOfScopeText)
-		return
-	}
-	err := d.resolveNode(&request)
-	if err != nil {
-		writeError(w, http.StatusBadRequest, err.Error())
-		return
-	}
-	work, err := d.plan(request)
-	if err != nil {
-		writeError(w, http.StatusBadRequest, err.Error())
-		return
-	}
-	job, err := d.jobs.start(r.Context(), request, work)
+	job, err := d.jobs.start(r.Context(), request, func(ctx context.Context) (string, error) {
+		return d.runRequest(ctx, request)
+	})
 	if err != nil {
 		writeError(w, http.StatusServiceUnavailable, err.Error())
 		return
 	}
 	writeJSON(w, http.StatusAccepted, job)
+}
+
+// admitRequest authorizes and validates a request, and resolves its node. If it returns false, it has sent the error.
+func (d *Dashboard) admitRequest(w http.ResponseWriter, r *http.Request, request *JobRequest) bool {
+	if fault := rpc.Permit(r.Context(), actions[request.Action].access()); fault != nil {
+		writeError(w, http.StatusForbidden, fault.Text)
+		return false
+	}
+	if !accessFilterOf(r).allowsRequest(*request) {
+		writeError(w, http.StatusForbidden, outOfScopeText)
+		return false
+	}
+	err := d.resolveNode(request)
+	if err == nil {
+		err = d.validate(*request)
+	}
+	if err != nil {
+		writeError(w, http.StatusBadRequest, err.Error())
+	}
+	return err == nil
 }
 
 // resolveNode replaces a node nick in r with the node's identifier.
@@ -150,6 +155,7 @@ func (j *jobs) start(by context.Context, request JobRequest, work func(context.C
 	j.last++
 	j.running++
 	job := &Job{ID: j.last, JobRequest: request, User: user, Began: now(), State: jobRunning, Text: asked}
+	job.Cancel = actions[request.Action].cancel
 	j.all = append(j.all, job)
 	first := *job
 	ctx, end := context.WithCancel(context.WithoutCancel(by))
@@ -240,7 +246,7 @@ func (d *Dashboard) describe(r JobRequest) string {
 
 func processOf(r JobRequest) string {
 	switch r.Action {
-	case "start", "stop", "restart", "signal", "clear", "keep", "stop_copy":
+	case "start", "stop", "restart", "run", "pause", "resume", "signal", "clear", "keep", "stop_copy":
 		return r.Target
 	}
 	return ""
@@ -268,38 +274,47 @@ func (d *Dashboard) callChecked(ctx context.Context, node, method string, args .
 	return err
 }
 
-// plan validates a request and returns the function that executes it.
-func (d *Dashboard) plan(r JobRequest) (func(context.Context) (string, error), error) {
-	action, known := actions[r.Action]
-	switch {
+// validate checks that a request has all that its action needs.
+func (d *Dashboard) validate(r JobRequest) (err error) {
+	switch action, known := actions[r.Action]; {
 	case !known:
-		return nil, fmt.Errorf("action %q is unknown", r.Action)
+		err = fmt.Errorf("action %q is unknown", r.Action)
 	case action.needsCluster && !d.fixed.Clustered:
-		return nil, fmt.Errorf("%s needs a cluster", r.Action)
+		err = fmt.Errorf("%s needs a cluster", r.Action)
 	case action.needsTarget && r.Target == "":
-		return nil, fmt.Errorf("%s needs a target", r.Action)
+		err = fmt.Errorf("%s needs a target", r.Action)
 	case action.needsNode && r.Node == "":
-		return nil, fmt.Errorf("%s needs a node", r.Action)
+		err = fmt.Errorf("%s needs a node", r.Action)
+	case r.Action == "conciliate":
+		_, err = rules.ParseConciliationStrategy(r.Strategy)
+	case r.Strategy != "":
+		_, err = rules.ParseStartingStrategy(r.Strategy)
 	}
-	if r.Strategy != "" && r.Action != "conciliate" {
-		if _, err := rules.ParseStartingStrategy(r.Strategy); err != nil {
-			return nil, err
-		}
+	return err
+}
+
+// runRequest carries out a valid request, and returns the text of its result.
+func (d *Dashboard) runRequest(ctx context.Context, request JobRequest) (string, error) {
+	action := actions[request.Action]
+	if err := d.awaitSilentNodes(ctx, action, request); err != nil {
+		return "", err
 	}
-	if r.Action == "conciliate" {
-		if _, err := rules.ParseConciliationStrategy(r.Strategy); err != nil {
-			return nil, err
-		}
+	before := d.newest()
+	r := task{JobRequest: request, Forecast: d.forecast(before, request), messages: map[string]string{}}
+	err := action.run(d, ctx, r)
+	if err == nil && action.isAsync {
+		return "it has begun", nil
 	}
-	return func(ctx context.Context) (string, error) {
-		before := d.newest()
-		r := task{JobRequest: r, Forecast: d.forecast(before, r), messages: map[string]string{}}
-		err := action.run(d, ctx, r)
-		if err == nil && action.isAsync {
-			return "it has begun", nil
-		}
-		return d.verifyOutcome(ctx, r, before, err)
-	}, nil
+	return d.finish(ctx, r, before, err)
+}
+
+// finish returns the result of a task whose calls have ended with err. before is the View before those calls.
+func (d *Dashboard) finish(ctx context.Context, r task, before *cluster.View, err error) (string, error) {
+	text, err := d.verifyOutcome(ctx, r, before, err)
+	if err != nil {
+		return text, err
+	}
+	return text, d.checkSaved(ctx, actions[r.Action], r.JobRequest)
 }
 
 // strategy returns the starting strategy of a request, which defaults to that of its application.

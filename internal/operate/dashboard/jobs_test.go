@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -36,7 +37,7 @@ func TestActions(t *testing.T) {
 	nodes := newNodes(t, shared)
 	one := process.ParseNamespec("app:one")
 	for _, d := range nodes { // n1 first
-		if err := d.sup.StartProcess(t.Context(), one, true); err != nil {
+		if err := d.sup.StartProcess(t.Context(), intent.Command{}, one, true); err != nil {
 			t.Fatal(err)
 		}
 		nodes[0].until("app:one is up", func(s *Snapshot) bool {
@@ -70,7 +71,11 @@ func TestActions(t *testing.T) {
 		`"start_application","target":"app"`:                              "n1 supvisors.start_process [CONFIG app:bad  true]", // what is missing
 		`"start_application","target":"zz"`:                               "n1 supvisors.start_application [CONFIG zz true]",
 		`"stop_application","target":"app"`:                               "n1 supvisors.stop_application [app true]",
-		`"restart_application","target":"app","strategy":"LOCAL"`:         "n1 supvisors.stop_application [app true]; n1 supervisor.startProcess [app:one true]", // once
+		`"restart_application","target":"zz"`:                             "n1 supervisor.stopProcessGroup [zz]; n1 supervisor.startProcessGroup [zz]",
+		`"run","target":"app:one"`:                                        "n1 supvisors.start_process [CONFIG app:one  true]",
+		`"pause","target":"app:one"`:                                      "n1 supvisors.stop_process [app:one true]",
+		`"resume","target":"app:one"`:                                     "n1 ops.resumeJob [app:one true]",
+		`"resume","target":"app:one","node":"n2"`:                         "n2 ops.resumeJob [app:one false]",
 		`"start_group","target":"app"`:                                    "n1 supervisor.startProcessGroup [app]",
 		`"stop_group","target":"app","node":"n2"`:                         "n2 supervisor.stopProcessGroup [app]",
 		`"restart_group","target":"app","node":"n2"`:                      "n2 supervisor.stopProcessGroup [app]; n2 supervisor.startProcess [app:one]",
@@ -97,7 +102,8 @@ func TestActions(t *testing.T) {
 		`"end_sync","node":"n2"`:                                          "n1 supvisors.end_sync [" + n2 + "]",
 	} {
 		job := nodes[0].done(`{"action":` + request + `}`)
-		if calls := strings.Join(nodes[0].calls.TakeCalls(), "; "); calls != want {
+		isQuery := func(call string) bool { return strings.Contains(call, "ops.unsaved") }
+		if calls := strings.Join(slices.DeleteFunc(nodes[0].calls.TakeCalls(), isQuery), "; "); calls != want {
 			t.Errorf("%s: %s, %s\nwanted %s", request, calls, job.Text, want)
 		}
 	}

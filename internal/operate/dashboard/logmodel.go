@@ -17,6 +17,8 @@ type LogChunk struct {
 	// Rotated is set if the log was rotated or truncated since the previous chunk.
 	Rotated bool    `json:"rotated"`
 	Time    float64 `json:"time"` // when the chunk was read
+	// IsShared is set if another process writes to the same file. Only a chunk with the end of the log says so.
+	IsShared bool `json:"shared,omitempty"`
 	// Error is the reason why the log could not be read.
 	Error string `json:"error,omitempty"`
 }

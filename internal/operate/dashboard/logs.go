@@ -30,8 +30,8 @@ const (
 // channels maps the channel names of the API to the output streams of a process.
 var channels = map[string]event.Channel{"stdout": event.Stdout, "stderr": event.Stderr}
 
-// logPath returns the path of a local log. The channel "main" selects the daemon's log.
-func (d *Dashboard) logPath(name, channel string) (string, error) {
+// logPath returns the path of a local log, if the caller in ctx may read it. The channel "main" selects the daemon's log.
+func (d *Dashboard) logPath(ctx context.Context, name, channel string) (string, error) {
 	if channel == "main" {
 		return d.cfg.MainLog()
 	}
@@ -39,7 +39,11 @@ func (d *Dashboard) logPath(name, channel string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("channel %q is not one of stdout, stderr, main", channel)
 	}
-	return d.cfg.Supervisor.LogPath(process.ParseNamespec(name), c)
+	ns := process.ParseNamespec(name)
+	if err := d.cfg.Logs.AuthorizeRawRead(ctx, ns, c); err != nil {
+		return "", err
+	}
+	return d.cfg.Supervisor.LogPath(ns, c)
 }
 
 // logPart selects up to limit bytes before or after an offset in one file of a log. An offset of -1 is unset;
@@ -67,7 +71,7 @@ func (p logPart) query(name, channel string) url.Values {
 // readLog reads a part of a log on a node.
 func (d *Dashboard) readLog(ctx context.Context, node, name, channel string, part logPart) (LogChunk, error) {
 	if node == d.current().Self.Identifier {
-		return d.readLocalLog(name, channel, part)
+		return d.readLocalLog(ctx, name, channel, part)
 	}
 	resp, err := d.getFromPeer(ctx, node, "log", part.query(name, channel))
 	if err != nil {
@@ -80,8 +84,8 @@ func (d *Dashboard) readLog(ctx context.Context, node, name, channel string, par
 
 // openLogHistory opens a local log together with its rotated files. It returns nil if nothing has been written
 // yet.
-func (d *Dashboard) openLogHistory(name, channel string) (*logfile.History, error) {
-	path, err := d.logPath(name, channel)
+func (d *Dashboard) openLogHistory(ctx context.Context, name, channel string) (*logfile.History, error) {
+	path, err := d.logPath(ctx, name, channel)
 	var missing *logfile.NoFileError
 	if errors.As(err, &missing) && missing.Path != "" {
 		return nil, nil
@@ -96,15 +100,17 @@ func (d *Dashboard) openLogHistory(name, channel string) (*logfile.History, erro
 	return h, err
 }
 
-func (d *Dashboard) readLocalLog(name, channel string, part logPart) (LogChunk, error) {
+func (d *Dashboard) readLocalLog(ctx context.Context, name, channel string, part logPart) (LogChunk, error) {
 	chunk := LogChunk{Node: d.current().Self.Identifier, Process: name, Channel: channel, Time: now()}
-	h, err := d.openLogHistory(name, channel)
+	h, err := d.openLogHistory(ctx, name, channel)
 	if err != nil || h == nil {
 		return chunk, err
 	}
 	files, i := h.Files(), 0
 	if part.file != 0 {
 		i = h.Index(part.file)
+	} else if c, isOfProcess := channels[channel]; isOfProcess {
+		chunk.IsShared = d.cfg.Supervisor.SharesLog(process.ParseNamespec(name), c)
 	}
 	// If rotation has deleted the requested file, continue with the oldest remaining file.
 	if i < 0 && part.after >= 0 {
@@ -228,7 +234,7 @@ func (d *Dashboard) serveLogFile(w http.ResponseWriter, r *http.Request) {
 	channel := q.Get("channel")
 	w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", attachmentName(name, channel)))
 	if node == d.current().Self.Identifier {
-		d.sendFile(w, name, channel)
+		d.sendFile(r.Context(), w, name, channel)
 		return
 	}
 	resp, err := d.getFromPeer(r.Context(), node, "file", url.Values{"process": {name}, "channel": {channel}})
@@ -242,11 +248,11 @@ func (d *Dashboard) serveLogFile(w http.ResponseWriter, r *http.Request) {
 
 // servePeerFile sends a complete local log file to another node.
 func (d *Dashboard) servePeerFile(w http.ResponseWriter, r *http.Request) {
-	d.sendFile(w, r.URL.Query().Get("process"), r.URL.Query().Get("channel"))
+	d.sendFile(r.Context(), w, r.URL.Query().Get("process"), r.URL.Query().Get("channel"))
 }
 
-func (d *Dashboard) sendFile(w http.ResponseWriter, name, channel string) {
-	path, err := d.logPath(name, channel)
+func (d *Dashboard) sendFile(ctx context.Context, w http.ResponseWriter, name, channel string) {
+	path, err := d.logPath(ctx, name, channel)
 	if err != nil {
 		writeError(w, http.StatusNotFound, faultText(err))
 		return

@@ -107,7 +107,7 @@ func TestLogCharacters(t *testing.T) {
 		for limit := utf8.UTFMax; limit < 20; limit++ {
 			all, before := "", int64(-1)
 			for range len(text) + 1 {
-				c, err := d.readLocalLog("talk", "stdout", logPart{before: before, after: -1, limit: int64(limit)})
+				c, err := d.readLocalLog(t.Context(), "talk", "stdout", logPart{before: before, after: -1, limit: int64(limit)})
 				if err != nil {
 					t.Fatal(err)
 				}

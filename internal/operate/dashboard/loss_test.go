@@ -35,5 +35,5 @@ func TestLossFollowsProcess(t *testing.T) {
 	l.process("n3", "loose", process.Starting)
 	want("the-n2 is lost; its process is starting elsewhere", false)
 	l.process("n3", "loose", process.Running)
-	want("the-n2 is lost; its process runs elsewhere", true)
+	want("the-n2 is lost; its process does not fail over but has a copy on another node (loose)", true)
 }

@@ -18,7 +18,7 @@ func TestMatcher(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, line := range lines {
-			if got, want := m.match([]byte(line)), strings.Contains(strings.ToLower(line),
+			if got, want := m.Match([]byte(line)), strings.Contains(strings.ToLower(line),
 				strings.ToLower(text)); got != want {
 				t.Errorf("text %q in %q: %v", text, line, got)
 			}
@@ -32,7 +32,7 @@ func TestMatcher(t *testing.T) {
 		}
 		plain := regexp.MustCompile("(?i)" + text)
 		for _, line := range lines {
-			if got, want := m.match([]byte(line)), plain.MatchString(line); got != want {
+			if got, want := m.Match([]byte(line)), plain.MatchString(line); got != want {
 				t.Errorf("expression %q in %q: %v", text, line, got)
 			}
 		}
@@ -64,7 +64,7 @@ func FuzzMatcher(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if got, want := m.match([]byte(line)), alone.MatchString(line); got != want {
+		if got, want := m.Match([]byte(line)), alone.MatchString(line); got != want {
 			t.Errorf("%q (expression: %v) in %q: %v", text, regex, line, got)
 		}
 	})
@@ -84,7 +84,7 @@ func BenchmarkMatcher(b *testing.B) {
 			}
 			b.SetBytes(int64(len(line)))
 			for b.Loop() {
-				m.match(line)
+				m.Match(line)
 			}
 		})
 	}

@@ -60,6 +60,15 @@ type Cluster struct {
 	Awaited []string `json:"awaited"`
 	// Loss is null if no node is lost, and for a user who may access only some programs.
 	Loss *Loss `json:"loss"`
+	// Disabled lists the programs that are disabled on a node. A replicated program has no process there.
+	Disabled []DisabledProgram `json:"disabled"`
+}
+
+// DisabledProgram is a program that is disabled on a node.
+type DisabledProgram struct {
+	Name   string `json:"name"`   // namespec of the program
+	Target string `json:"target"` // the target of the action enable
+	Node   string `json:"node"`
 }
 
 // Loss is a [doctor.Loss] for the pages.
@@ -93,6 +102,8 @@ type Node struct {
 	// empty if there is no such problem.
 	Missed  string `json:"missed"`
 	Drained bool   `json:"drained"` // set if the cluster starts nothing on the node until it is undrained
+	// Draining lists the processes that a drain of the node still waits for.
+	Draining []string `json:"draining"`
 	// Planned describes a drain or shutdown that a user requested, such as "drained by alice". It is empty
 	// otherwise.
 	Planned string `json:"planned"`
@@ -121,13 +132,15 @@ type Application struct {
 	OnCrash   string    `json:"running_failure_strategy"`
 	Processes []Process `json:"processes"` // sorted by name
 	Partial   bool      `json:"partial"`   // set if the user may access only some of the processes
+	// CanStart is false if a start of the application has nothing to do.
+	CanStart bool `json:"can_start"`
 }
 
 // Process is one process of the cluster.
 type Process struct {
 	Name     string   `json:"name"`     // "group:process", or just the name if both are equal
 	Process  string   `json:"process"`  // the name without the group
-	Program  string   `json:"program"`  // the program name, used to enable and disable it
+	Program  string   `json:"program"`  // the name of the program's section
 	State    string   `json:"state"`    // the state to display
 	Real     string   `json:"real"`     // the state that the nodes report
 	Why      string   `json:"why"`      // describes a failure or wait; excludes pid and uptime
@@ -151,6 +164,12 @@ type Process struct {
 	Awaited   bool   `json:"awaited"`   // set if the process should be RUNNING and is not
 	Pending   bool   `json:"pending"`   // set if the process is down, and a stop would withdraw its start
 	Exclusive bool   `json:"exclusive"` // set if the process needs a lease to run
+	// Target is the name with which the program is enabled and disabled.
+	Target string `json:"target"`
+	// Scheduled is set for a job, but not for a server with scheduled restarts. Paused is set if the job's schedule is
+	// active on no node.
+	Scheduled bool `json:"scheduled"`
+	Paused    bool `json:"paused"`
 }
 
 // Copy is the state of a process on one node.
@@ -169,6 +188,7 @@ type Copy struct {
 	Flapping  float64 `json:"flapping_until"` // when the flapping status expires; 0 if not flapping
 	NextRun   float64 `json:"next_run"`       // next scheduled run; 0 if there is none
 	Job       bool    `json:"job"`            // set if the process has a schedule
+	Paused    bool    `json:"paused"`         // set if that schedule is paused on this node
 	Stdout    bool    `json:"stdout"`         // set if the process has a stdout log
 	Stderr    bool    `json:"stderr"`
 }
@@ -214,6 +234,7 @@ type JobRequest struct {
 	// Action names the operation. The valid values depend on the object:
 	//
 	//    - process: start, stop, restart, signal, clear (its logs)
+	//    - scheduled job: run, pause, resume
 	//    - application: start_application, stop_application, restart_application
 	//    - group on a node: start_group, stop_group, restart_group
 	//    - node: start_all, stop_all, restart_node, shutdown_node, drain, undrain,
@@ -245,6 +266,9 @@ type Job struct {
 	Text string `json:"text"`
 	// Tail holds the last lines of output of a process that failed to start.
 	Tail string `json:"tail"`
+	// Cancel names the action that cancels the job: undrain for its node, or stop for the processes that it is starting.
+	// It is empty if the job cannot be cancelled.
+	Cancel string `json:"cancel"`
 }
 
 // Sequence records the progress of one start or stop of an application.

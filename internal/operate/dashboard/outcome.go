@@ -33,8 +33,16 @@ var failedStarts = []int{rpc.AbnormalTermination, rpc.SpawnError, rpc.NotRunning
 // verifyOutcome compares the forecast of a job with the cluster state after it, and returns the result text.
 // The argument err is the error of the job's RPC calls.
 func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.View, err error) (string, error) {
-	if r.inTurn != nil { // The scheduler has checked each successor, and its error names the one that has failed.
-		return "restarted " + plural(len(r.Starts), "replica", "replicas") + " in turn", err
+	// The scheduler has checked the successor of each replica, and its error names the one that has failed.
+	inTurn := "restarted " + plural(len(r.turns.starts), "replica", "replicas") + " in turn"
+	if r.turns.names != nil && len(r.Starts) == 0 {
+		return inTurn, err
+	}
+	if r.isByRules {
+		r.Stops = nil
+		for i := range r.Starts {
+			r.Starts[i].Node = ""
+		}
 	}
 	if err != nil && len(r.Starts) == 0 {
 		return "", err
@@ -89,6 +97,9 @@ func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.V
 			s.joinPlacements(remain, func(p Place) string { return p.Process + " is " + p.Why }))
 	}
 	text := cmp.Or(r.messages[""], s.outcome(r))
+	if r.turns.names != nil {
+		text += "; " + inTurn
+	}
 	if n := len(r.resumes); n > 0 {
 		text += "; resumed " + plural(n, "schedule", "schedules")
 	}
@@ -195,6 +206,9 @@ func (s renderer) outcome(r task) string {
 		p := s.view.Process(process.ParseNamespec(name))
 		if p == nil {
 			return "done"
+		}
+		if actions[r.Action].schedule == pausesSchedule && p.RunsOnSchedule() {
+			return name + " is paused"
 		}
 		return name + " is " + p.Shown.String() + s.onNodes(p.Running)
 	}

@@ -276,6 +276,7 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"GET /ui/api/stream":         d.serveStream,
 		"POST /ui/api/stream/{conn}": d.serveWatching,
 		"POST /ui/api/jobs":          d.serveNewJob,
+		"POST /ui/api/batch":         d.serveBatch,
 		"GET /ui/api/jobs":           d.serveJobs,
 		"GET /ui/api/activity":       d.serveActivity,
 		"GET /ui/api/releases":       d.serveReleases,

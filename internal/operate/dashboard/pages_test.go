@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 	"github.com/supvisors/supvisors/rules"
@@ -383,7 +384,8 @@ func TestWhatIf(t *testing.T) {
 	}
 	d.refused("/ui/api/config?node=zz&process=app:one", 404, "there is no node zz")
 	for _, n := range nodes { // n1 first
-		if err := n.sup.StartProcess(t.Context(), process.ParseNamespec("app:one"), true); err != nil {
+		if err := n.sup.StartProcess(t.Context(), intent.Command{},
+			process.ParseNamespec("app:one"), true); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -28,6 +28,7 @@ func (p *Part) Open() error {
 		Supervisor: deps.Supervisor,
 		Replicas:   deps.Scheduler.View,
 		Problems:   deps.ProblemList,
+		Logs:       deps.Logs,
 		MainLog:    deps.Log.Path,
 		Version:    build.Version,
 		Log:        deps.Log.Logger,

@@ -31,7 +31,52 @@ func (s renderer) cluster(fixed Cluster) *Cluster {
 		c.Term = s.view.Self.Modes.Term
 		c.Loss = s.loss()
 	}
+	c.Disabled = s.disabledReplicated()
+	if c.Clustered {
+		c.Disabled = append(c.Disabled, s.disabledUnreplicated()...)
+	}
 	return &c
+}
+
+func (s renderer) disabledReplicated() []DisabledProgram {
+	all := []DisabledProgram{}
+	for _, p := range s.view.Programs {
+		for _, offer := range p.Offers {
+			if offer.IsDisabled {
+				all = append(all, DisabledProgram{Name: p.Name.String(), Target: offer.QualifiedProgram(), Node: offer.Identifier})
+			}
+		}
+	}
+	return all
+}
+
+// disabledUnreplicated returns the programs without replicas that are disabled on a running node.
+func (s renderer) disabledUnreplicated() (all []DisabledProgram) {
+	for _, app := range s.view.Applications {
+		for _, p := range app.Processes {
+			for _, at := range p.Infos {
+				if !at.Info.Disabled || p.IsReplica {
+					continue
+				}
+				name := process.Namespec{Group: at.Info.Group, Process: at.Info.Program}
+				program := DisabledProgram{Name: name.String(), Target: s.qualifiedProgram(p), Node: at.Identifier}
+				n := s.view.Instance(at.Identifier)
+				if n != nil && n.State == cluster.InstanceRunning && !slices.Contains(all, program) {
+					all = append(all, program)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// qualifiedProgram returns the name by which the nodes enable and disable the program of a process.
+func (s renderer) qualifiedProgram(p *cluster.ProcessView) string {
+	if len(p.Infos) == 0 {
+		return ""
+	}
+	info := p.Infos[len(p.Infos)-1].Info
+	return process.QualifyProgram(process.Namespec{Group: info.Group, Process: info.Program}, info.Replica.Version)
 }
 
 // loss describes all lost nodes together. It returns nil if there is none.
@@ -68,7 +113,8 @@ func (s renderer) node(n *cluster.InstanceView) Node {
 		Held:     process.Names(n.DownReason.WasRunning),
 		Missed:   cmp.Or(n.DownReason.Explanation(), n.ShutdownText(), n.Problem, n.ConfigMismatch),
 		Lost:     n.DownReason.IsUnplanned(),
-		Drained:  drained(n),
+		Drained:  doctor.IsDrained(n),
+		Draining: list(doctor.AwaitedByDrain(s.view, n)),
 		Planned:  planned(n),
 		Machine:  n.Machine,
 	}
@@ -79,7 +125,7 @@ func planned(n *cluster.InstanceView) string {
 	switch {
 	case n.DownReason.IsPlanned():
 		return n.DownReason.Label()
-	case !drained(n):
+	case !doctor.IsDrained(n):
 		return ""
 	case drainedBy(n) == "":
 		return "drained"
@@ -100,6 +146,7 @@ func (s renderer) application(a *cluster.ApplicationView) Application {
 		OnFailure: a.Rules.StartingFailure.String(),
 		OnCrash:   a.Rules.RunningFailure.String(),
 		Processes: make([]Process, len(a.Processes)),
+		CanStart:  s.canStart(a),
 	}
 	// The failures of an app come from the list of problems, which does not count an ordinary start as a failure.
 	if a.Rules.Managed {
@@ -139,7 +186,11 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 		OnFailure: p.Rules.StartingFailure.String(),
 		OnCrash:   p.Rules.RunningFailure.String(),
 		At:        make([]Copy, len(p.Infos)),
+		Target:    s.qualifiedProgram(p),
+		Scheduled: p.RunsOnSchedule(),
+		Paused:    s.view.IsPaused(p),
 	}
+	pausedNodes := s.view.PausedNodes(p)
 	last := doctor.LatestCopy(p)
 	if last != nil {
 		show.Where = last.Identifier
@@ -165,6 +216,7 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 			Restarts:  info.Restarts,
 			NextRun:   info.NextRun,
 			Job:       info.Job || info.NextRun > 0,
+			Paused:    slices.Contains(pausedNodes, at.Identifier),
 			Unhealthy: info.Unhealthy,
 		}
 		// A FATAL process is not shown as flapping, since it may have been lost with its node.

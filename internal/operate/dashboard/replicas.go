@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent/carrier"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -17,14 +17,25 @@ func isReplica(v *cluster.View, name string) bool {
 	return p != nil && p.IsReplica
 }
 
-// addReplicaStarts adds the start of a replica to f, on the nodes that hold it. No starting strategy applies.
-func (f *Forecast) addReplicaStarts(v *cluster.View, name string) {
-	_, replicas := v.FindReplicas(process.ParseNamespec(name))
-	for _, r := range replicas {
-		if r.Identifier == "" {
-			f.Leaves = append(f.Leaves, Place{Process: name, Why: r.Reason})
-		} else {
-			f.Starts = append(f.Starts, Place{Process: name, Node: r.Identifier})
+// addReplicaStarts adds the start of a replica to f. No starting strategy applies. A replica that is among the stops of
+// the same action restarts on its node. For any other, the cluster predicts the nodes.
+func (d *Dashboard) addReplicaStarts(ctx context.Context, f *Forecast, name string, stops []Place) {
+	restarts := slices.DeleteFunc(slices.Clone(stops), func(p Place) bool { return p.Process != name })
+	if len(restarts) > 0 {
+		f.Starts = append(f.Starts, restarts...)
+		return
+	}
+	value, err := d.cfg.Node.Ask(ctx, cluster.TestStartProcess{Namespec: name})
+	if err != nil { // The node is unknown. If the start is refused too, its result says why.
+		f.Starts = append(f.Starts, Place{Process: name})
+		return
+	}
+	for _, p := range value.([]cluster.Prediction) {
+		if len(p.Identifiers) == 0 {
+			f.Leaves = append(f.Leaves, Place{Process: p.Namespec.String(), Why: p.Reason})
+		}
+		for _, node := range p.Identifiers {
+			f.Starts = append(f.Starts, Place{Process: p.Namespec.String(), Node: node})
 		}
 	}
 }
@@ -66,7 +77,7 @@ func (d *Dashboard) startOnNode(ctx context.Context, node, name string) error {
 	if p := d.findRemoteCopy(node, name); p != nil && !p.Options.IsJob {
 		return d.callForMany(ctx, node, "ops.start_replicas", heldReplicaOptions(name))
 	}
-	return d.callChecked(supervisor.ForHeldReplicas(ctx), node, "supervisor.startProcess", name, true)
+	return d.callChecked(forHeldReplicas(ctx), node, "supervisor.startProcess", name, true)
 }
 
 // stopOnNode stops a process on one node, even if its program has replicas=all.
@@ -74,7 +85,12 @@ func (d *Dashboard) stopOnNode(ctx context.Context, node, name string) error {
 	if d.findRemoteCopy(node, name) != nil {
 		return d.callForMany(ctx, node, "ops.stop_replicas", heldReplicaOptions(name))
 	}
-	return d.callChecked(supervisor.ForHeldReplicas(ctx), node, "supervisor.stopProcess", name, true)
+	return d.callChecked(forHeldReplicas(ctx), node, "supervisor.stopProcess", name, true)
+}
+
+// forHeldReplicas returns the context for calls that concern only the replicas of this node.
+func forHeldReplicas(ctx context.Context) context.Context {
+	return carrier.With(ctx, carrier.Command(ctx).ForHeldReplicas())
 }
 
 // findRemoteCopy returns the program of a process if it has replicas=all and node is a peer, and nil otherwise. The

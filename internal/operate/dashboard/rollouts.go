@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/apps/methods"
 	"github.com/supvisors/supvisors/internal/apps/rollout"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -13,8 +14,8 @@ type Rollouts interface {
 	// Watch calls changed with the latest roll-out of each configuration set and release, and again after each
 	// step, until ctx is canceled. It sends no requests to other nodes.
 	Watch(ctx context.Context, changed func(ops.Rollout))
-	// FollowOutput waits until the roll-out of a release has more than seen progress lines, or output beyond the cursor.
-	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (ops.RolloutOutput, error)
+	// FollowOutput waits until a roll-out has more than seen progress lines, or output beyond the cursor.
+	FollowOutput(ctx context.Context, subject rollout.Subject, serial, seen int, cursor string) (ops.RolloutOutput, error)
 	// Releases returns the status of the named releases, or a fault if the caller may not access them.
 	Releases(ctx context.Context, names []string) (ops.ReleaseStatus, error)
 }
@@ -22,7 +23,7 @@ type Rollouts interface {
 // followRollouts sends a client the latest roll-out of each set, app and release that its user may see, and then
 // every update, until ctx is done.
 func (d *Dashboard) followRollouts(ctx context.Context, user accessFilter, to chan<- message) {
-	announced := map[string]int{} // the serial of the last roll-out for which announceOutput ran, by name
+	announced := map[rollout.Subject]int{} // the serial of the last roll-out for which announceOutput ran
 	d.cfg.Rollouts.Watch(ctx, func(r ops.Rollout) {
 		if !user.isUnrestricted() && (r.Set != 0 || !d.hasRelease(ctx, r.Name)) {
 			return
@@ -30,8 +31,10 @@ func (d *Dashboard) followRollouts(ctx context.Context, user accessFilter, to ch
 		event := "rollout"
 		if r.Set != 0 {
 			event = "set"
-		} else if isRunning(r) && announced[r.Name] != r.Serial {
-			announced[r.Name] = r.Serial
+		}
+		subject, mayHaveOutput := methods.SubjectOf(r), r.Set == 0 || r.Migrator != ""
+		if mayHaveOutput && isRunning(r) && announced[subject] != r.Serial {
+			announced[subject] = r.Serial
 			go d.announceOutput(ctx, r, to)
 		}
 		data, _ := rpc.AppendJSON(nil, r) // cannot fail, since r holds only strings and numbers
@@ -50,7 +53,7 @@ func (d *Dashboard) announceOutput(ctx context.Context, r ops.Rollout, to chan<-
 	last := ops.RolloutOutput{Rollout: r}
 	for isRunning(last.Rollout) {
 		var err error
-		last, err = d.cfg.Rollouts.FollowOutput(ctx, r.Name, r.Serial, len(last.Rollout.Lines), last.Cursor)
+		last, err = d.cfg.Rollouts.FollowOutput(ctx, methods.SubjectOf(r), r.Serial, len(last.Rollout.Lines), last.Cursor)
 		if err != nil { // The client has disconnected, or the daemon is stopping.
 			return
 		}

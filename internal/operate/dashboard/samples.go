@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/node"
 )
 
-// Samples is the statistics history of a node. Nodes of older releases leave MB and Cores 0.
+// Samples is the statistics history of a node.
 type Samples struct {
 	Period  float64 `json:"period"` // seconds
 	MB      float64 `json:"mb"`     // total memory in MB, the base of the memory percentages

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
@@ -33,7 +34,7 @@ const (
 // search holds the parameters of a log search, which runs backward from the end of the log.
 type search struct {
 	process, channel string
-	lines            *matcher
+	lines            *pattern.Matcher
 	since, until     time.Time        // zero for no bound
 	before           logfile.Position // position at which to continue; zero means the end of the log
 }
@@ -123,7 +124,7 @@ func (d *Dashboard) search(ctx context.Context, s *search, send func(Found) erro
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	h, err := d.openLogHistory(s.process, s.channel)
+	h, err := d.openLogHistory(ctx, s.process, s.channel)
 	if err != nil {
 		return err
 	}
@@ -145,7 +146,7 @@ func (d *Dashboard) search(ctx context.Context, s *search, send func(Found) erro
 			}
 			continue
 		}
-		if s.lines.match(line.Text) {
+		if s.lines.Match(line.Text) {
 			found++
 			piece.Lines = append(piece.Lines, newFoundLine(h, line))
 		}

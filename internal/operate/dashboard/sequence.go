@@ -85,10 +85,7 @@ func (t *historyUpdate) closeSequences() {
 	if len(t.open) == 0 {
 		return
 	}
-	isBusy, isKnown := listBusyApplications(t.view)
-	if !isKnown {
-		return
-	}
+	isBusy := listBusyApplications(t.view)
 	for _, name := range slices.Sorted(maps.Keys(t.open)) {
 		// isBusy comes first, because withoutJobs visits every node for every process.
 		if !isBusy[name] && sequenceKinds[withoutJobs(t.view.Application(name)).State] == "" {
@@ -117,22 +114,18 @@ func (t *historyUpdate) closeSequence(s *openSequence) {
 	t.markChanged(s.Sequence)
 }
 
-// listBusyApplications returns the applications that any node is starting or stopping. isKnown is false while a node of
-// an earlier release has such work, because that node may not name its applications.
-func listBusyApplications(v *cluster.View) (isBusy map[string]bool, isKnown bool) {
-	isBusy = map[string]bool{}
+// listBusyApplications returns the applications that any node is starting or stopping.
+func listBusyApplications(v *cluster.View) map[string]bool {
+	isBusy := map[string]bool{}
 	for _, n := range v.Instances {
 		if n.State != cluster.InstanceRunning {
 			continue
-		}
-		if len(n.Modes.Jobs) == 0 && (n.Modes.Starting || n.Modes.Stopping) {
-			return nil, false
 		}
 		for _, application := range n.Modes.Jobs {
 			isBusy[application] = true
 		}
 	}
-	return isBusy, true
+	return isBusy
 }
 
 // beginSequence creates a sequence with one step for each process that takes part in the start or stop.

@@ -27,8 +27,9 @@ const (
 	keepTime = time.Minute
 	// maxEventAge limits the age of the buffered events. It leaves time for a write to fail, and for the client to resume.
 	maxEventAge = writeTimeout + keepTime
-	// heartbeat is the interval of the keep-alive comments on an idle stream.
-	heartbeat = 15 * time.Second
+	// heartbeat is the interval of the events that tell a page that its node still responds. A page gives up after ten
+	// seconds without any event.
+	heartbeat = 3 * time.Second
 	// writeTimeout limits each write to a client.
 	writeTimeout = 30 * time.Second
 	// maxClients is the maximum number of concurrent event streams.
@@ -272,7 +273,7 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 		case m := <-c.side:
 			out.event("", 0, m)
 		case <-beat.C:
-			out.raw(": \n\n")
+			out.raw("event: heartbeat\ndata: {}\n\n")
 		case <-d.stream.done:
 			return
 		case <-r.Context().Done():

@@ -93,7 +93,7 @@ func (p *tab) read(ctx context.Context, body io.ReadCloser) {
 		case "data":
 			m.data = value
 		case "":
-			if m.event != "" {
+			if m.event != "" && m.event != "heartbeat" {
 				select {
 				case p.events <- m:
 				case <-ctx.Done():
@@ -560,7 +560,7 @@ func TestStream(t *testing.T) {
 	p.ended()
 }
 
-// A stream without events carries comments, which keep it open.
+// An idle stream carries heartbeats. They are events, because a page cannot see comments.
 func TestHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, "")
@@ -575,7 +575,7 @@ func TestHeartbeat(t *testing.T) {
 		leave()
 		<-done
 		if text := w.Body.String(); !strings.HasPrefix(text, "retry: 2000\n\nevent: hello\nid: ") ||
-			strings.Count(text, "\n\n: \n\n: \n\n") != 1 {
+			strings.Count(text, "event: heartbeat\ndata: {}\n\n") != 2 {
 			t.Errorf("%q", text)
 		}
 	})

@@ -64,6 +64,26 @@ func (s scenario) followingRules(f Forecast) Forecast {
 	return f
 }
 
+// canStart reports whether the start of a whole application has anything to do.
+func (s renderer) canStart(a *cluster.ApplicationView) bool {
+	isPartlyUp := slices.ContainsFunc(a.Processes, func(p *cluster.ProcessView) bool {
+		return len(p.Running) > 0 && !p.RunsOnSchedule()
+	})
+	return slices.ContainsFunc(a.Processes, func(p *cluster.ProcessView) bool {
+		isDown := func(at cluster.ProcessAt) bool {
+			n := s.view.Instance(at.Identifier)
+			return at.Info.State.IsStopped() && !at.Info.Disabled && n != nil && n.State == cluster.InstanceRunning
+		}
+		switch {
+		case p.RunsOnSchedule():
+			return len(s.view.PausedNodes(p)) > 0
+		case len(p.Running) > 0 && !p.IsReplica, p.IsStep() && p.HasFinished() && isPartlyUp:
+			return false
+		}
+		return slices.ContainsFunc(p.Infos, isDown) && !a.KeepsForUsers(p) && !s.view.SkipsTask(p.Namespec)
+	})
+}
+
 // withoutForbiddenNodes returns a copy of places. If a process is outside the start sequence, and the rules forbid it
 // on the node of its place, the copy has no node, so that the rules choose one.
 func withoutForbiddenNodes(v *cluster.View, places []Place) []Place {

@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -65,11 +66,11 @@ func (l *local) All() (all []node.LocalProcess) {
 }
 
 func (l *local) Start(ctx context.Context, ns process.Namespec, args string) error {
-	return l.sup.StartProcessArgs(ctx, ns, args, false)
+	return l.sup.StartProcessArgs(ctx, intent.Command{IsFromCluster: true}, ns, args, false)
 }
 
 func (l *local) Stop(_ context.Context, ns process.Namespec) error {
-	return l.sup.StopProcess(context.Background(), ns, false)
+	return l.sup.StopProcess(context.Background(), intent.Command{IsFromCluster: true}, ns, false)
 }
 
 func (l *local) UseArgs(process.Namespec, string) {}

@@ -46,7 +46,7 @@ func (s sink) cluster(v *cluster.View) {
 // exported, because alerting rules treat every state except RUNNING as a failure.
 func expectsNode(v *cluster.View, i *cluster.InstanceView) bool {
 	hasRetired := i.DownReason.Kind == cluster.WasRevoked || !i.Availability.IsMember()
-	return v.Self.Availability.IsMember() && !hasRetired
+	return v.Self.Availability.IsMember() && !v.IsSuspended() && !hasRetired
 }
 
 func (s sink) applications(v *cluster.View) {

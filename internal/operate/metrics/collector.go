@@ -54,8 +54,12 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.put(dataCopyAge, age.Seconds(), app)
 	}
 	out.processes(f.processes)
+	out.placements(f.processes, f.view)
 	out.pools(f.pools)
 	out.replicas(f.programs)
+	for name, ended := range f.jobSuccesses {
+		out.put(jobLastSuccess, seconds(ended), name.Group, name.Process)
+	}
 	out.rollouts(f.versions)
 	out.requests(f.requests)
 	if f.view != nil {

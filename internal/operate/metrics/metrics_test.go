@@ -29,7 +29,7 @@ import (
 // counted returns a process of the group app.
 func counted(name string, state process.State, change func(*supervisor.Counted)) supervisor.Counted {
 	c := supervisor.Counted{Process: supervisor.Process{
-		Info: process.Info{Group: "app", Name: name, State: state},
+		Info: process.Info{Group: "app", Name: name, Program: name, State: state},
 		Spec: &process.Spec{},
 	}}
 	if change != nil {
@@ -97,6 +97,8 @@ func everything() snapshot {
 				DegradedSince: epoch,
 			},
 		},
+		jobSuccesses: map[process.Namespec]time.Time{{Group: "shop", Process: "job"}: epoch},
+
 		pools: []listeners.Stats{{Name: "ears", Queued: 3, Size: 10, Dropped: 4}},
 		view: &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, master, absent}, Starts: 2, Stops: 1,
 			Applications: []*cluster.ApplicationView{{
@@ -195,6 +197,11 @@ func TestProcesses(t *testing.T) {
 		`supvisors_processes{state="UNKNOWN"}`:  0,
 	})
 	expect(t, "supvisors_process_", got, map[string]float64{
+		`supvisors_process_info{group="app",name="up",placement="rules",program="up"}`:         1,
+		`supvisors_process_info{group="app",name="trying",placement="local",program="trying"}`: 1,
+		`supvisors_process_info{group="app",name="done",placement="local",program="done"}`:     1,
+		`supvisors_process_superseded{group="app",name="up"}`:                                  0,
+
 		`supvisors_process_state{group="app",name="up"}`:                                   20,
 		`supvisors_process_state{group="app",name="trying"}`:                               30,
 		`supvisors_process_state{group="app",name="done"}`:                                 100,

@@ -74,7 +74,7 @@ func (s sink) limits(p *supervisor.Counted) {
 			s.put(processLimit, l.value, p.Info.Group, p.Info.Name, l.option)
 		}
 	}
-	if r.MemoryRestart == 0 {
+	if r.MemoryRestart == 0 && !p.Info.WatchesMemoryMax {
 		return
 	}
 	s.put(processMemoryRestarts, float64(p.MemoryRestarts), p.Info.Group, p.Info.Name)

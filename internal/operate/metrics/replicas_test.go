@@ -60,3 +60,10 @@ func TestJobFailed(t *testing.T) {
 		})
 	}
 }
+
+func TestJobLastSuccess(t *testing.T) {
+	got := own(t, scrape(t, newMetrics(everything, silent())))
+	expect(t, "supvisors_job_last_success", got, map[string]float64{
+		`supvisors_job_last_success_timestamp_seconds{application="shop",program="job"}`: seconds(epoch),
+	})
+}

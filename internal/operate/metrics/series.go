@@ -17,7 +17,9 @@ const (
 	problemsComplete
 
 	processes
+	processInfo
 	processState
+	processSuperseded
 	processUp
 	processStartTime
 	processExitStatus
@@ -74,6 +76,7 @@ const (
 	replicasRunning
 	replicasUnhealthy
 	jobFailed
+	jobLastSuccess
 
 	rolloutVersion
 	rolloutState

@@ -35,6 +35,7 @@ type snapshot struct {
 	// certificates holds the expiry of each domain.
 	certificates map[string]time.Time
 	requests     []route.ProgramCounts
+	jobSuccesses map[process.Namespec]time.Time
 }
 
 // read collects the published state of the daemon.
@@ -44,6 +45,8 @@ func (c Config) read() snapshot {
 		state:     c.Supervisor.State(),
 		processes: c.Supervisor.Counted(),
 		pools:     c.Supervisor.Pools(),
+
+		jobSuccesses: c.Supervisor.JobSuccesses(),
 	}
 	if c.Health != nil {
 		f.checks = c.Health()

@@ -100,12 +100,25 @@ var table = [families]definition{
 		labels: ofState,
 		help:   "Processes of this node in each state.",
 	},
+	processInfo: {
+		name:   "supvisors_process_info",
+		kind:   gauge,
+		labels: []string{"group", "name", "program", "placement"},
+		help:   "Always 1; placement says what decides where the process runs: local (each node), rules or replicas.",
+	},
 	processState: {
 		name:   "supvisors_process_state",
 		kind:   gauge,
 		labels: ofProcess,
 		help: "State of the process: 0 STOPPED, 10 STARTING, 20 RUNNING, 30 BACKOFF, " +
 			"40 STOPPING, 100 EXITED, 200 FATAL, 1000 UNKNOWN.",
+	},
+	processSuperseded: {
+		name:   "supvisors_process_superseded",
+		kind:   gauge,
+		labels: ofProcess,
+		help: "Whether the process last ran on another node and has not failed there, so that a failure on this node is " +
+			"over; present only with the placement rules.",
 	},
 	processUp: {
 		name:   "supvisors_process_up",
@@ -227,7 +240,8 @@ var table = [families]definition{
 		name:   "supvisors_process_resident_bytes",
 		kind:   gauge,
 		labels: ofProcess,
-		help:   "Resident memory of the process and its descendants at the last sample; present only with memory_restart.",
+		help: "Resident memory of the process and its descendants at the last check of memory_restart, or of a " +
+			"memory_max that acts as it. Below the limit, shared pages may count for each process.",
 	},
 	processMemoryRestarts: {
 		name:   "supvisors_process_memory_restarts_total",
@@ -425,6 +439,12 @@ var table = [families]definition{
 		kind:   gauge,
 		labels: ofProgram,
 		help:   "Whether the last run of the job in the cluster failed; 0 while the job runs or is stopped.",
+	},
+	jobLastSuccess: {
+		name:   "supvisors_job_last_success_timestamp_seconds",
+		kind:   gauge,
+		labels: ofProgram,
+		help:   "When the last successful run of the job ended, as a Unix time; absent until a run has succeeded.",
 	},
 
 	rolloutVersion: {

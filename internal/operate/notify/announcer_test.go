@@ -287,21 +287,16 @@ func TestEarlierReleaseIsNotRepeated(t *testing.T) {
 	onStage(t, func(s *stage) {
 		n1 := s.nodes["n1"]
 		n1.stop()
-		s.change(conditions{master: "n1", outdated: "n1"})
-		problems := []doctor.Problem{failure(doctor.Fatal, "old", "n1"), failure(doctor.Fatal, "new", "n2")}
-		s.list(problems...)
-		s.expect(time.Hour, "open program/new")
-
 		const stored = `{"told": {"ops": 0}, "alarms": {"ops": {"db": "fatal"}}, "version": 1}`
 		if err := n1.state.Write(stateFile, []byte(stored)); err != nil {
 			s.t.Fatal(err)
 		}
 		s.change(conditions{master: "n1"})
-		s.list(append(problems, failure(doctor.Fatal, "db", "n1"))...)
+		s.list(failure(doctor.Fatal, "db", "n1"))
 		n1.restart(defaultSection("chat"))
 		s.expect(time.Hour)
 		s.list()
-		s.expect(time.Hour, "closed program/db", "closed program/new", "closed program/old")
+		s.expect(time.Hour, "closed program/db")
 	})
 }
 

@@ -20,9 +20,9 @@ import (
 //
 //   - An isolated node sends a doubted problem only if the receiver accepts connections, and its peers still do not.
 //   - A peer that has run throughout the isolation is a witness, and proves that there was a partition. The node then
-//     holds the doubted problems for meetingTime. Afterwards it sends the problems that still exist, and the problems
-//     that all witnesses have had too.
-//   - If all peers have restarted, they were really down, and the node sends every problem that it has seen.
+//     holds the doubted problems for meetingTime. Afterwards it sends the problems that still exist. Of the others, it
+//     sends a recovery message for those that all witnesses have had too.
+//   - If all peers have restarted, they were really down, and every problem that is over gets its recovery message.
 
 const (
 	// meetingTime is how long a node may take to learn the state of its cluster after a partition has healed. That

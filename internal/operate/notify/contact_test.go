@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/state/history"
 )
@@ -26,7 +27,7 @@ func TestCutOffNodeCallsProgramsOutOfReach(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.change(conditions{master: "n1", cutOff: "n3"})
 		s.nodes["n3"].setProblems(withoutNode("db"))
-		text := s.expect(soon, "open program/db")[0].Text
+		text := s.expect(problemDelay+soon, "open program/db")[0].Text
 		if !strings.Contains(text, "db is out of reach: n3 has no contact with n1 and n2") || strings.Contains(text, "FATAL") {
 			t.Errorf("got %q, want db to be out of reach, and not FATAL", text)
 		}
@@ -59,7 +60,7 @@ func TestStaleARPLookupConfirmsNoIsolation(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.change(conditions{master: "n1", cutOff: "n3", isHealing: true, staleLookups: &sync.Map{}})
 		s.nodes["n3"].setProblems(withoutNode("db"))
-		s.expect(meetingTime - time.Second)
+		s.expect(problemDelay + meetingTime - time.Second)
 	})
 }
 
@@ -100,18 +101,18 @@ func TestHealedLinkCarriesWhatIsTrue(t *testing.T) {
 	}
 }
 
-func TestOutageOfDeadPeersIsSentLate(t *testing.T) {
+func TestOutageOfDeadPeersGetsOnlyRecovery(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.change(conditions{master: "n1", cutOff: "n3", offline: "n3"})
 		s.nodes["n3"].setProblems(withoutNode("db"), failure(doctor.Lost, "n1", ""))
 		s.expect(time.Minute)
 		s.change(conditions{master: "n1", startedAt: time.Now()})
 		s.list()
-		s.expect(quietTime, "open node/n1", "open program/db")
+		s.expect(time.Hour, "closed node/n1", "closed program/db")
 	})
 }
 
-func TestOutageThatAllNodesHaveSeenIsSentLate(t *testing.T) {
+func TestOutageThatAllNodesHaveSeenGetsOnlyRecovery(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.change(conditions{isDark: true})
 		s.list(failure(doctor.Degraded, "shop:web", ""), withoutNode("db"))
@@ -119,7 +120,7 @@ func TestOutageThatAllNodesHaveSeenIsSentLate(t *testing.T) {
 		s.expect(2 * time.Minute)
 		s.change(conditions{master: "n1"})
 		s.list()
-		s.expect(meetingTime+soon, "open program/shop:web")
+		s.expect(time.Hour, "closed program/shop:web")
 	})
 }
 
@@ -127,7 +128,38 @@ func TestPeerThatIsNeverAdmittedSilencesNothing(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.change(conditions{master: "n1", cutOff: "n3", isHealing: true})
 		s.nodes["n3"].setProblems(withoutNode("db"))
-		s.expect(meetingTime+soon, "open program/db")
+		s.expect(problemDelay+meetingTime+soon, "open program/db")
+	})
+}
+
+func TestHalfOfTheNodesCallProgramsOutOfReach(t *testing.T) {
+	view := &cluster.View{}
+	for _, nick := range []string{"n1", "n2"} {
+		view.Instances = append(view.Instances, &cluster.InstanceView{Identity: cluster.Identity{Nick: nick}})
+	}
+	view.Instances[0].DownReason.Kind = cluster.WasLost
+	view.Self = view.Instances[1]
+	view.Self.State = cluster.InstanceRunning
+	got := nodesOf(view).limitToKnown([]doctor.Problem{withoutNode("db")})[0].Headline()
+	if want := "db is out of reach: n2 has no contact with n1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestSecondIsolationSendsNothingAboutTheFirst(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.change(conditions{master: "n1", cutOff: "n3", offline: "n3"})
+		s.nodes["n3"].setProblems(withoutNode("db"))
+		s.expect(problemDelay + soon)
+		s.change(conditions{master: "n1"})
+		s.list()
+		s.expect(meetingTime / 2)
+		s.change(conditions{master: "n1", cutOff: "n3"})
+		s.list()
+		s.expect(time.Minute)
+		s.change(conditions{master: "n1", startedAt: time.Now()})
+		s.list()
+		s.expect(time.Hour)
 	})
 }
 

@@ -41,6 +41,8 @@ type observation struct {
 	evidenceWait func(nick string, firstSeen time.Time) time.Duration
 	// meetingEnd, unless zero, is the time until which doubted notices are held.
 	meetingEnd time.Time
+	// failed has the notices whose delivery has failed.
+	failed map[stageID]bool
 }
 
 // A notice is the opening or the closing of an incident that has not been sent yet.
@@ -51,8 +53,12 @@ type notice struct {
 	// firstSeen is the time of the first sighting, and due the time from which the notice may be sent.
 	firstSeen, due time.Time
 	// isConfirmed is set once the problem has lasted for its delay. It is then sent even if it disappears, unless
-	// a peer refutes it.
+	// it becomes stale; see unsent.go.
 	isConfirmed bool
+	// mustLast is true if the problem deserves an alert only because it has lasted.
+	mustLast bool
+	// hadWitness is as in unsentIncident.
+	hadWitness bool
 	// isGone is true if the last observation did not have the problem.
 	isGone bool
 	// awaitsDeploy is set if the problem appeared during a deploy of its app.
@@ -86,11 +92,12 @@ type incidents struct {
 	mu       sync.Mutex
 	sent     ledger
 	openings map[stageID]*notice
+	unsent   map[string]*unsentIncident
 	// listed has the keys of the incidents in the last list.
 	listed map[string]bool
 	// lastSeen has the time until which this node saw each open incident.
 	lastSeen map[string]time.Time
-	// quietSince has the open incidents that are known to be gone.
+	// quietSince has the unresolved incidents that are known to be gone.
 	quietSince map[string]time.Time
 	// meetingEnd is copied from the last observation.
 	meetingEnd time.Time
@@ -102,6 +109,7 @@ func newIncidents(self string, stored ledger) *incidents {
 		self:       self,
 		sent:       ledger{},
 		openings:   map[stageID]*notice{},
+		unsent:     map[string]*unsentIncident{},
 		lastSeen:   map[string]time.Time{},
 		quietSince: map[string]time.Time{},
 	}
@@ -147,11 +155,14 @@ func (in *incidents) observe(o observation, now time.Time) {
 		n.isGone = !isPresent[id]
 		if n.isGone && (!n.isConfirmed || n.isExplainedBy(failedAt[deployKey(n.app())])) {
 			delete(in.openings, id)
+		} else if in.isStale(n, o, now) {
+			in.keepUnsent(n)
 		}
 	}
-	for key, e := range in.sent {
+	in.updateUnsent()
+	for key, e := range in.unresolved() {
 		switch {
-		case !e.IsOpen || in.listed[key] || !o.isKnown(e):
+		case in.listed[key] || !o.isKnown(e):
 			delete(in.quietSince, key)
 		case in.quietSince[key].IsZero():
 			in.quietSince[key] = now
@@ -182,6 +193,7 @@ func (in *incidents) noteOpening(s sighting, now time.Time) {
 	if !n.isConfirmed {
 		n.due = timespec.Later(n.firstSeen.Add(s.delay), s.notBefore)
 		n.isConfirmed = !n.due.After(now)
+		n.mustLast = s.delay > 0 || s.problem.Check == doctor.Degraded // Its alarm is recorded after a delay.
 	}
 }
 
@@ -208,12 +220,12 @@ func (in *incidents) isNews(s sighting) bool {
 	return !in.sent.covers(&s) && in.openings[s.stageID] == nil
 }
 
-// hasUnknown reports whether an open incident is neither listed nor known to be gone.
+// hasUnknown reports whether an unresolved incident is neither listed nor known to be gone.
 func (in *incidents) hasUnknown() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for key, e := range in.sent {
-		if e.IsOpen && !in.listed[key] && in.quietSince[key].IsZero() {
+	for key := range in.unresolved() {
+		if !in.listed[key] && in.quietSince[key].IsZero() {
 			return true
 		}
 	}
@@ -232,11 +244,17 @@ func (in *incidents) notices() (all []notice) {
 		all = append(all, held)
 		isOpening[n.key] = true
 	}
-	for key, since := range in.quietSince {
-		if e := in.sent[key]; !isOpening[key] {
-			s := sighting{stageID: stageID{key: key}, owner: e.Sender}
-			all = append(all, notice{sighting: s, closes: &e, due: since.Add(quietTime), isConfirmed: true})
+	for key, e := range in.unresolved() {
+		since, isQuiet := in.quietSince[key]
+		if !isQuiet || isOpening[key] {
+			continue
 		}
+		s := sighting{stageID: stageID{key: key}, owner: e.Sender}
+		closing := notice{sighting: s, closes: &e, due: since.Add(quietTime), isConfirmed: true}
+		if incident := in.unsent[key]; incident != nil {
+			closing.isDoubted, closing.hadWitness = incident.isDoubted, incident.hadWitness
+		}
+		all = append(all, closing)
 	}
 	return all
 }
@@ -292,30 +310,42 @@ func (in *incidents) settle(notices []notice, now time.Time) {
 	for _, n := range notices {
 		var e entry
 		if n.closes == nil {
-			e = in.sent[n.key]
-			e.IsOpen, e.Sender = true, in.self
-			e.Name, e.Check, e.Title = n.problem.Name, string(n.problem.Check), cmp.Or(n.closingTitle(), e.Title)
-			e.HasHeadline = n.hasHeadline
-			e.Stages = withName(e.Stages[max(0, len(e.Stages)-maxStages):], n.stage)
-			e.Witnesses = withName(e.Witnesses, n.witness)
+			e = in.openedBy(&n)
 		}
 		in.sent.set(n.key, e, now)
-		delete(in.quietSince, n.key)
+		in.forgetRecovery(n.key)
 	}
 	in.sent.prune()
 	in.dropCovered()
 }
 
-// discard forgets openings without recording them as sent.
+// openedBy returns the entry that the incident has after an opening. The caller must hold mu.
+func (in *incidents) openedBy(n *notice) entry {
+	e := in.sent[n.key]
+	e.IsOpen, e.Sender = true, in.self
+	e.Name, e.Check, e.Title = n.problem.Name, string(n.problem.Check), cmp.Or(n.closingTitle(), e.Title)
+	e.HasHeadline = n.hasHeadline
+	e.Stages = withName(e.Stages[max(0, len(e.Stages)-maxStages):], n.stage)
+	e.Witnesses = withName(e.Witnesses, n.witness)
+	return e
+}
+
+// forgetRecovery drops the pending recovery message of an incident. The caller must hold mu.
+func (in *incidents) forgetRecovery(key string) {
+	delete(in.quietSince, key)
+	delete(in.unsent, key)
+}
+
+// discard forgets the closings of unsent incidents without recording them as sent.
 func (in *incidents) discard(notices []notice) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, n := range notices {
-		delete(in.openings, n.stageID)
+		in.forgetRecovery(n.key)
 	}
 }
 
-// selectDoubted returns those of the keys for which this node has a doubted opening that it has not sent yet.
+// selectDoubted returns those of the keys for which this node has a doubted problem that it has not sent yet.
 func (in *incidents) selectDoubted(keys []string) []string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -325,24 +355,27 @@ func (in *incidents) selectDoubted(keys []string) []string {
 			isDoubted[n.key] = true
 		}
 	}
+	for key, incident := range in.unsent {
+		isDoubted[key] = isDoubted[key] || incident.isDoubted
+	}
 	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !isDoubted[key] })
 }
 
 // awaitsReceiver reports whether one of the notices is still pending, and waits for nothing but its delivery.
-func (in *incidents) awaitsReceiver(ids map[stageID]bool) bool {
+func (in *incidents) awaitsReceiver(ids map[stageID]bool, now time.Time) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return slices.ContainsFunc(in.notices(), func(n notice) bool {
-		awaitsMeeting := n.isDoubted && !in.meetingEnd.IsZero()
-		return ids[n.stageID] && !awaitsMeeting
-	})
+	return slices.ContainsFunc(in.notices(), func(n notice) bool { return ids[n.stageID] && !n.due.After(now) })
 }
 
 // adopt merges the report of another node.
 func (in *incidents) adopt(r report) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	for _, key := range slices.Concat(in.sent.merge(r.Ledger), r.Recent) {
+	for _, key := range in.sent.merge(r.Ledger) {
+		in.forgetRecovery(key)
+	}
+	for _, key := range r.Recent {
 		delete(in.quietSince, key)
 	}
 	in.dropCovered()
@@ -377,6 +410,11 @@ func (in *incidents) resumeAfter(last int) int {
 	for _, n := range in.openings {
 		if n.alarm != nil {
 			last = min(last, n.alarm.ID-1)
+		}
+	}
+	for _, incident := range in.unsent {
+		if incident.alarmID != 0 {
+			last = min(last, incident.alarmID-1)
 		}
 	}
 	return last

@@ -10,9 +10,8 @@ import (
 func TestMessageBeginsWithProblemAndEndsWithSafeStep(t *testing.T) {
 	var b batch
 	for _, p := range doctor.Merge("n1", []doctor.Problem{
-		// Release 0.4 sends this command.
 		{Severity: doctor.Error, Check: doctor.Data, App: "shop", Problem: "shop waits", Hint: "bring n2 back",
-			Command: "supervisorctl data restore shop"},
+			Command: doctor.DataCommand("shop")},
 		{Severity: doctor.Warning, Problem: "a voter is missing", Hint: "if it is gone, use remove-node"},
 	}) {
 		var n notice

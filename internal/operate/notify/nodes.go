@@ -84,7 +84,9 @@ func (n nodes) countLost() (count int) {
 func (n nodes) hasLostMost() bool { return n.countLost() > len(n.running()) }
 
 // isOutsider reports whether this node was removed or excluded from its cluster.
-func (n nodes) isOutsider() bool { return n.view.Self != nil && !n.view.Self.Availability.IsMember() }
+func (n nodes) isOutsider() bool {
+	return n.view.Self != nil && (!n.view.Self.Availability.IsMember() || n.view.IsSuspended())
+}
 
 // findAbsent returns the peers that this node misses although no user has stopped them. The peers of a node that is
 // cut off are lost one by one, so after the first loss a silent peer counts too. A peer that has never responded counts
@@ -132,13 +134,13 @@ func (n nodes) isCutOff() bool {
 }
 
 // limitToKnown adapts the problems to what this node can know. A removed or excluded node omits the problems that it
-// infers from the absence of its former peers. A node that is cut off describes the programs of its peers as out of
+// infers from the absence of its former peers. An isolated node describes the programs of its peers as out of
 // reach instead of down.
 func (n nodes) limitToKnown(problems []doctor.Problem) []doctor.Problem {
 	if n.isOutsider() {
 		return slices.DeleteFunc(slices.Clone(problems), doctor.Problem.RestsOnAbsence)
 	}
-	if !n.isCutOff() {
+	if !n.isIsolated() {
 		return problems
 	}
 	var absent []string

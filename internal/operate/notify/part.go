@@ -22,8 +22,9 @@ import (
 // batchDelay is how long new history records accumulate before they are read.
 const batchDelay = 100 * time.Millisecond
 
-// The pauses between attempts to reach a receiver double from the first to the last.
-const firstRetry, lastRetry = 5 * time.Second, 10 * time.Minute
+// The pauses between attempts to reach a receiver double from the first to the last. They end at lastProbe while the
+// receiver is unavailable, so that its recovery is noticed soon. After any other error, the message may have arrived.
+const firstRetry, lastProbe, lastRetry = 5 * time.Second, 20 * time.Second, 10 * time.Minute
 
 // Part sends notifications to the receivers that the [notify:x] sections configure.
 type Part struct {
@@ -170,7 +171,7 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 			wait := turnPause
 			if !errors.Is(err, errMeeting) {
 				wait = p.logRetry(n, err, pause)
-				pause = min(2*pause, lastRetry)
+				pause = nextPause(pause, err)
 			}
 			select {
 			case <-time.After(wait):
@@ -191,6 +192,14 @@ func (p *Part) newBacklog(ctx context.Context, n *receiver) *backlog {
 			p.log.Error("notify:"+n.Name+" refuses a message, which is dropped", "error", err, "events", b.count)
 		},
 	}
+}
+
+// nextPause returns the pause that follows the given one after a further failed delivery.
+func nextPause(pause time.Duration, err error) time.Duration {
+	if isUnavailable(err) {
+		return min(2*pause, lastProbe)
+	}
+	return min(2*pause, lastRetry)
 }
 
 // logRetry logs a failed delivery. It returns the time until the next attempt, which is at least pause.

@@ -3,7 +3,6 @@ package notify
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -141,21 +140,9 @@ func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, 
 	p.progress.keepProblems(event, t.reported())
 }
 
-// attributeToReplica names the problem of a program after the replica that its text describes. Receivers select
-// records by that name, and recognize by it that they already got the replica's alarm.
-func attributeToReplica(p doctor.Problem) doctor.Problem {
-	for _, replica := range p.Processes {
-		if text, ok := strings.CutPrefix(p.Problem, process.ParseNamespec(replica).Process+": "); ok {
-			p.Name, p.Problem = replica, text
-			break
-		}
-	}
-	return p
-}
-
 // problemRecord returns the history record of a problem. The view is nil on a standalone node.
 func problemRecord(p doctor.Problem, event string, view *cluster.View) history.Record {
-	p = attributeToReplica(p)
+	p = p.OfReplica() // Receivers select records by name, and recognize by it that they already got the replica's alarm.
 	r := history.Record{Kind: history.Problem, Alarm: event, Text: p.Problem + "; " + p.Hint}
 	if p.Name != "" && !p.Check.Traits().NamesNode {
 		r.Name, r.Text = p.Name, p.Name+": "+r.Text

@@ -141,7 +141,7 @@ func TestWhichNodeReports(t *testing.T) {
 
 func TestProblemRecordNamesTheReplica(t *testing.T) {
 	p := doctor.Problem{Name: "shop:web", Processes: []string{"shop:web_0", "shop:web_1"},
-		Problem: "web_1: it fails", Hint: "cure"}
+		Replica: "shop:web_1", Problem: "web_1: it fails", Hint: "cure"}
 	if r := problemRecord(p, config.NotifyProblem, nil); r.Name != "shop:web_1" || r.Text != "shop:web_1: it fails; cure" {
 		t.Errorf("got %+v", r)
 	}

@@ -31,11 +31,11 @@ type state struct {
 	// earlier releases lack it.
 	Alarms map[string]map[string]string `json:"alarms"`
 
-	// Problems has the result of tracker.reported for the events conflict, degraded and problem. Earlier releases
-	// lack it.
+	// Problems has the result of tracker.reported for the events conflict, degraded and problem. Files of earlier
+	// releases lack it.
 	Problems map[string]map[string]string `json:"problems"`
 
-	// Ledgers has the ledgers by the result of receiverID. Earlier releases lack it.
+	// Ledgers has the ledgers by the result of receiverID. Files of earlier releases lack it.
 	Ledgers map[string]ledger `json:"ledgers"`
 }
 

@@ -29,7 +29,7 @@ func TestPlannedWorkIsQuiet(t *testing.T) {
 			s.list()
 			s.expect(soon)
 			s.list(withoutNode("db"))
-			s.expect(problemDelay - soon - time.Second)
+			s.expect(problemDelay - time.Second)
 			s.expect(soon, "open program/db")
 		},
 		"the process crashes after the return": func(s *stage) {
@@ -38,7 +38,7 @@ func TestPlannedWorkIsQuiet(t *testing.T) {
 		},
 		"another process lacks a node": func(s *stage) {
 			s.list(awaitingReturn("db"), withoutNode("new"))
-			s.expect(soon, "open program/new")
+			s.expect(problemDelay+soon, "open program/new")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

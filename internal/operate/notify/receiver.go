@@ -94,8 +94,11 @@ func (p *Part) SendTest(ctx context.Context, name string) error {
 	b.add(record)
 	wasFailing := r.lastError.Load() != nil
 	err := p.deliver(ctx, r, b)
-	if err == nil && wasFailing {
+	switch {
+	case err == nil && wasFailing:
 		wakeup.Send(r.retryNow)
+	case isUnavailable(err) && !wasFailing: // No retry follows that would notice the recovery of the receiver.
+		r.lastError.Store(nil)
 	}
 	return err
 }

@@ -210,6 +210,8 @@ func (s *situation) assignToProgram(one *sighting) {
 	case p.IsNodeLost, one.witness != "" && !s.nodes.isRunning(one.witness):
 		// The cluster gets the time to replace a lost process. The list may be older than the return of the node.
 		one.stage, one.witness, one.delay = "", "", problemDelay
+	case p.LacksNode: // The program waits as long as the alert about its node, which may be about to return.
+		one.stage, one.delay = stageFatal, problemDelay
 	case p.Check == doctor.Degraded && s.isShortOfNodes(program):
 		one.stage = "node lost"
 	case p.Check.Traits().MayBeBlameless && !p.HasFailures:
@@ -299,7 +301,7 @@ func concerns(section config.Notify, one *sighting) bool {
 	hasGroup := isOfProgram || p.App != ""
 	isOfListedGroup := hasGroup && slices.Contains(section.Groups, one.app())
 	switch {
-	case p.Check == doctor.Notify && strings.HasPrefix(p.Problem, "[notify:"+section.Name+"]"):
+	case p.Check == doctor.Notify && p.Instance == section.Name:
 		return false // The message could arrive only when it is no longer true.
 	case section.Groups != nil && !isOfListedGroup:
 		return false

@@ -93,10 +93,9 @@ type stage struct {
 // conditions are the facts of a stage that a test can change.
 type conditions struct {
 	master string
-	// cutOff is a node that reaches no other, outdated one that runs an earlier release, and offline one that does
-	// not reach the receiver.
-	cutOff, outdated, offline string
-	isDeploying               bool
+	// cutOff is a node that reaches no other, and offline one that does not reach the receiver.
+	cutOff, offline string
+	isDeploying     bool
 	// stalledUntil is the time until which no request reaches a node.
 	stalledUntil time.Time
 	// isStranded is true if no node can take the replica web_1.
@@ -286,9 +285,6 @@ func (n *stagedNode) Request(ctx context.Context, method, nick, path string, bod
 		return nil, ctx.Err()
 	}
 	serve := n.stage.nodes[nick].part.Load().servePeer
-	if nick == n.stage.current().outdated {
-		serve = http.NotFound
-	}
 	return handlerTransport(serve).RoundTrip(httptest.NewRequest(method, path, bytes.NewReader(body)))
 }
 

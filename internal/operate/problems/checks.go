@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -28,7 +29,6 @@ func (m *Part) ownChecks() []check {
 		{cost: cheap, find: func(context.Context) []doctor.Problem {
 			return doctor.StalledListeners(m.deps.Supervisor.StalledListeners())
 		}},
-		{cost: cheap, find: m.forgottenStops},
 		{cost: costly, find: m.configurationProblems, inputs: m.configurationInputs},
 		{cost: costly, find: m.placementProblems},
 		{cost: costly, find: m.runtimeProblems},
@@ -50,15 +50,6 @@ func (m *Part) pendingProcesses(context.Context) (found []doctor.Problem) {
 		found = append(found, doctor.PendingProcess(m.deps.History.Node(), &p.Info, p.Spec)...)
 	}
 	return found
-}
-
-// forgottenStops returns the jobs and replicas that a "stop all" before the start of this daemon keeps stopped.
-func (m *Part) forgottenStops(context.Context) []doctor.Problem {
-	node := ""
-	if m.deps.Cluster != nil {
-		node = m.deps.History.Node()
-	}
-	return doctor.ForgottenStops(m.deps.Scheduler.View(), node, m.deps.Supervisor.ForgottenStops())
 }
 
 // hostProblems checks the disks, the logs, the memory and the file descriptors.
@@ -110,7 +101,7 @@ func (m *Part) configurationProblems(context.Context) []doctor.Problem {
 // placementProblems compares the loaded apps with the nodes that may run them. It reads no file.
 func (m *Part) placementProblems(context.Context) []doctor.Problem {
 	cfg, v := m.deps.Supervisor.Loaded(), m.deps.Scheduler.View()
-	return slices.Concat(doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v))
+	return doctor.AppsWithoutNode(cfg, v)
 }
 
 // runtimeProblems reports orphans, and the options and kernel features that are not in effect for the local processes.
@@ -118,15 +109,14 @@ func (m *Part) runtimeProblems(ctx context.Context) []doctor.Problem {
 	deps := m.deps
 	processes := deps.Supervisor.Counted()
 	found := slices.Concat(doctor.Survivors(deps.Supervisor.Survivors()),
-		doctor.ReplacedFiles(processes, deps.State.Path("")), m.topology.kernelProblems(ctx, deps.Children),
-		doctor.InotifyLimits(deps.Supervisor.UnwatchedProcesses()))
+		doctor.ReplacedFiles(processes, deps.State.Path("")), m.topology.kernelProblems(ctx, deps.Children))
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
 		found = append(found, doctor.UnenforcedLimits(&processes[i].Process)...)
-		isUnderQuorum := deps.Leases != nil && deps.Leases.LocalOwnership(spec).Leased
-		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
-		found = append(found, doctor.ParallelRuns(spec, isUnderQuorum)...)
+		isExclusive := deps.Leases != nil && deps.Leases.LocalOwnership(spec).Leased
+		found = append(found, doctor.TakeoverCheck(spec, isExclusive)...)
+		found = append(found, doctor.ParallelRuns(spec, isExclusive)...)
 	}
 	return found
 }
@@ -141,6 +131,8 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Problem:  "the log of supervisord cannot be written: " + err.Error(),
 			Hint:     disk.Remedy(err.Error()) + ", or change logfile= in [supervisord]",
 			CausedBy: []doctor.Resource{doctor.Resource(deps.Config.Supervisord.Logfile)},
+
+			IsOutOfSpace: errors.Is(err, syscall.ENOSPC),
 		})
 	}
 	if err := deps.State.Failed(); err != nil {
@@ -152,6 +144,8 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Impact:   "changes may not survive a restart of the daemon",
 			Instance: "state",
 			CausedBy: []doctor.Resource{doctor.Resource(deps.State.Path(""))},
+
+			IsOutOfSpace: errors.Is(err, syscall.ENOSPC),
 		})
 	}
 	return found

@@ -36,7 +36,7 @@ type response struct {
 	Summary summary `json:"summary,omitzero"`
 	// Rules accompanies a report. It is the checksum of the node's rules, or nil if that is unknown.
 	Rules *string `json:"rules,omitempty"`
-	// Losses accompanies a report too. It is nil only from an earlier release.
+	// Losses accompanies a report too.
 	Losses doctor.Losses `json:"losses,omitzero"`
 }
 

@@ -63,7 +63,11 @@ func (standalone) timeWaits(context.Context) {}
 
 func (c clustered) rulesProblems() []doctor.Problem {
 	files := c.node.Rules
-	return append(doctor.ChangedRules(files.Changed(), c.sets), doctor.InvalidRules(*files.Problems(), c.sets)...)
+	found := append(doctor.ChangedRules(files.Changed(), c.sets), doctor.InvalidRules(*files.Problems(), c.sets)...)
+	if files.UsesLastValid() {
+		found = append(found, doctor.LastValidRulesInUse())
+	}
+	return found
 }
 
 func (c clustered) ineffectiveRules(cfg *config.Config) []doctor.Problem {

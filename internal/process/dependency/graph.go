@@ -128,6 +128,9 @@ type Status struct {
 	Expected    bool   // Expected is true if an EXITED process had an expected exit status.
 	WillRestart bool   // WillRestart is true if an EXITED process will restart automatically.
 	BlockedBy   string // BlockedBy names the dependency that blocks a STARTING process until a user acts.
+	// Runs identifies the RUNNING children of the process, or of all replicas of a program. It is empty unless the
+	// status comes from the cluster, and may be empty for a dependency without restart_with.
+	Runs process.NameList
 }
 
 // StatusFunc returns the current status of process i.
@@ -152,6 +155,8 @@ type Missing struct {
 	HasEnded bool
 	// HasUnknown is true if one of the dependencies matches no known process.
 	HasUnknown bool
+	// Runs has Status.Runs of the satisfied dependencies by name.
+	Runs map[string]process.NameList
 }
 
 // String returns a comma-separated list such as "db (BACKOFF), cache (STOPPED)".
@@ -163,6 +168,12 @@ func (m *Missing) Names() process.NameList { return process.NewNameList(m.names.
 // Add adds the named dependency to the list, unless its status s already satisfies it.
 func (m *Missing) Add(name string, exited bool, s Status) {
 	if s.satisfies(exited) {
+		if s.Runs != "" && !exited {
+			if m.Runs == nil {
+				m.Runs = map[string]process.NameList{}
+			}
+			m.Runs[name] = s.Runs
+		}
 		return
 	}
 	blockedBy := s.BlockedBy
@@ -178,13 +189,10 @@ func (m *Missing) Add(name string, exited bool, s Status) {
 	m.add(name, name+" ("+s.State.String()+")", blockedBy)
 }
 
-// UnknownSuffix follows the name of a dependency that matches no known process.
-const UnknownSuffix = " (unknown)"
-
 // AddUnknown adds a dependency that matches no known process.
 func (m *Missing) AddUnknown(need process.Dependency) {
 	m.HasUnknown = true
-	m.add(need.Name, need.String()+UnknownSuffix, need.Name)
+	m.add(need.Name, need.String()+" (unknown)", need.Name)
 }
 
 // AddPending adds a dependency on a program whose replicas the Master has yet to start.

@@ -31,8 +31,7 @@ type Entry struct {
 	Path string `json:"path,omitempty"`
 	// IsPlain is true for http://. Such an entry needs no certificate, and its requests are not redirected.
 	IsPlain bool `json:"plain,omitempty"`
-	// RedirectTo is the name to which an entry of redirect_from redirects. An older release takes such an entry for an
-	// ordinary one, and passes its requests to the node of a replica, which then redirects them.
+	// RedirectTo is the name to which an entry of redirect_from redirects.
 	RedirectTo string `json:"redirect_to,omitempty"`
 }
 

@@ -14,6 +14,8 @@ func TestPurity(t *testing.T) {
 			"Descriptor", "Dom", "Dow", "Hour", "Minute", "Month", "NewParser", "SecondOptional", "SpecSchedule",
 		},
 		// LoadLocation and Local read the host's time zone database, which counts as constant.
-		"time": {"FixedZone", "LoadLocation", "Local", "Location", "ParseDuration", "Unix"},
+		"time": {"FixedZone", "LoadLocation", "LoadLocationFromTZData", "Local", "Location", "ParseDuration", "Unix"},
+		// This package only converts texts.
+		"encoding/base64": {"StdEncoding"},
 	})
 }

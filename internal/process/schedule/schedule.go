@@ -52,8 +52,13 @@ func (s *Schedule) Next(after time.Time) time.Time {
 	}
 }
 
-// findZoneBounds is like [time.Time.ZoneBounds], but the end is always zero or after t. Before Go 1.26.12, that method
-// ends a leap year a day early (https://go.dev/issue/81583), and Next would never get past that day.
+// Includes reports whether t is a scheduled time of a cron expression.
+func (s *Schedule) Includes(t time.Time) bool {
+	return !t.IsZero() && s.Next(t.Add(-time.Second)).Equal(t)
+}
+
+// findZoneBounds is like [time.Time.ZoneBounds], but the end is always zero or after t. If Go lacks the fix of
+// https://go.dev/issue/81583, that method ends a leap year a day early, and Next would never get past that day.
 func findZoneBounds(t time.Time) (begin, end time.Time) {
 	begin, end = t.ZoneBounds()
 	for !end.IsZero() && !end.After(t) {

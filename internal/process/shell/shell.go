@@ -75,7 +75,10 @@ func Parse(line string) (*Script, error) {
 	if len(line) > maxParsedBytes {
 		return nil, ErrTooLong
 	}
-	file, err := syntax.NewParser(syntax.Variant(syntax.LangPOSIX)).Parse(strings.NewReader(line), "")
+	// A POSIX shell treats "[[" as a command name, but the parser rejects it. The parser therefore gets the builtin ":"
+	// instead, padded so that all offsets stay valid.
+	masked := strings.ReplaceAll(line, "[[ ", ":  ")
+	file, err := syntax.NewParser(syntax.Variant(syntax.LangPOSIX)).Parse(strings.NewReader(masked), "")
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -21,11 +22,12 @@ import (
 )
 
 const (
-	// filesPerPartition is the number of files in a full partition. The oldest file is removed to make room.
+	// filesPerPartition is the least number of files in a full partition. The oldest file is removed to make room.
 	filesPerPartition = 8
 	// maxFileSize bounds each file in bytes. Without it, a partition with no size limit would have a single
-	// file, which would never become old enough to be removed.
-	maxFileSize = 16 << 20
+	// file, which would never become old enough to be removed. It also bounds the cost of a query for recent
+	// records, which reads the newest file whole.
+	maxFileSize = 1 << 20
 	// maxBuffered is the number of newest records that each partition keeps in memory while writes fail.
 	maxBuffered = 500
 	// minSyncInterval is the minimum time between two fsync calls, so that a crash loop does not wear out the
@@ -185,12 +187,17 @@ func (f *files) open(dir string, limits Limits, logger *slog.Logger) (next int, 
 	return next + 1, nil
 }
 
-// records returns the partition's records, newest first. It skips files that were last modified before since.
+// records returns the partition's records, newest first. It skips those before since. The clock may have been set
+// back, so an old record does not end the search, but a file that was last modified before since does.
 func (p *partition) records(since time.Time) iter.Seq[Record] {
 	older := slices.Clone(p.list[:max(0, len(p.list)-1)])
+	earliest := FormatTime(since)
 	return func(yield func(Record) bool) {
 		yieldAll := func(all iter.Seq[[]byte]) bool {
 			for line := range all {
+				if isWrittenBefore(line, earliest) {
+					continue
+				}
 				if r, ok := decodeRecord(line); ok && !yield(r) {
 					return false
 				}
@@ -211,6 +218,13 @@ func (p *partition) records(since time.Time) iter.Seq[Record] {
 			}
 		}
 	}
+}
+
+// isWrittenBefore reports whether the record in a line is older than a time in TimeFormat. It is much faster than
+// decodeRecord, because the time is the second member of each line.
+func isWrittenBefore(line []byte, earliest string) bool {
+	_, rest, _ := bytes.Cut(line, []byte(`,"time":"`))
+	return len(rest) > len(earliest) && string(rest[:len(earliest)]) < earliest
 }
 
 // decodeRecord returns the record in a line, or false if the line is unreadable.

@@ -39,7 +39,7 @@ type Record struct {
 	PID int `json:"pid,omitempty" xmlrpc:"pid"`
 	// Rollout names the version whose roll-out has caused the event, as caller.Caller does.
 	Rollout string `json:"rollout,omitempty" xmlrpc:"rollout,omitempty"`
-	// Span is set with EventRolloutEnded and EventRolloutReported, except by releases up to 0.4.
+	// Span is set with EventRolloutEnded and EventRolloutReported, except in records that releases up to 0.4 stored.
 	Span *RolloutSpan `json:"span,omitempty" xmlrpc:"span,omitempty"`
 	// Loss is set only with EventNodeLost. It is nil if NewNodeLoss returned nil, and in records of releases up to 0.5.
 	Loss *NodeLoss `json:"loss,omitempty" xmlrpc:"loss,omitempty"`
@@ -62,6 +62,8 @@ type RolloutSpan struct {
 	// Versions lists the values that Record.Rollout has in the steps.
 	Versions  []string `json:"versions" xmlrpc:"versions"`
 	HasFailed bool     `json:"failed" xmlrpc:"failed"`
+	// IsRollback is true if a user has asked for an earlier version. It is false in records of releases up to 0.7.
+	IsRollback bool `json:"rollback,omitempty" xmlrpc:"rollback,omitempty"`
 }
 
 // A NodeLoss describes a lost node, so that readers can find the records of its failover.

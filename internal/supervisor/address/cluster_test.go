@@ -14,11 +14,12 @@ const rules = `<root><application name="web"><start_sequence>1</start_sequence><
 </program></programs></application></root>`
 
 // failOver starts a cluster of two in which n1 is the Master. It kills the daemon that runs the program, and returns when the other node waits.
+// With leftovers=ignore, the program and its address outlive that daemon.
 func failOver(t *testing.T, bin string, first int) (lan, lost, next *host) {
 	lan, hosts := newNetwork(t, bin, 2)
 	for _, h := range hosts {
 		h.write("rules.xml", fmt.Sprintf(rules, []string{"n1,n2", "n2,n1"}[first]))
-		h.boot(program("web", v4+"/24", "autostart=false") + `[inet_http_server]
+		h.boot("leftovers=ignore\n" + program("web", v4+"/24", "autostart=false") + `[inet_http_server]
 port=*:9001
 [rpcinterface:supvisors]
 supvisors_list=<n1>10.9.9.1:9001,<n2>10.9.9.2:9001

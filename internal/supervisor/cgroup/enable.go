@@ -64,8 +64,9 @@ const maxTries = 10
 // with processes, the kernel refuses to enable memory. It accepts cpu and pids, but then no process can enter a
 // child cgroup. Only the host's root cgroup, which has no cgroup.type file, is exempt from both rules.
 //
-// Earlier releases enabled cpu and pids in that way. The processes can leave only after those controllers are
-// disabled, so vacate disables them and returns the entries that enable them again.
+// A cgroup that an earlier release has set up may have cpu and pids enabled in that way, and it outlives upgrades in
+// place. The processes can leave only after those controllers are disabled, so vacate disables them and returns the
+// entries that enable them again.
 func (g *Groups) vacate(base string, enabled []string) (again []string, err error) {
 	if _, err := os.Stat(filepath.Join(base, "cgroup.type")); err != nil {
 		return nil, nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -150,6 +151,7 @@ func (g *Groups) explainUnenforced(base, name, controller string) *Unavailable {
 	}
 	return &Unavailable{
 		Reason: "the limit was not set at its start, or was removed since",
-		Hint:   "supervisorctl restart " + name + "; if that does not help, the log of supervisord has the reason",
+		Hint: "supervisorctl restart " + shellword.Quote(name) +
+			"; if that does not help, the log of supervisord has the reason",
 	}
 }

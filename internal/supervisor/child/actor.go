@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/schedule"
@@ -54,6 +55,8 @@ type Actor struct {
 	resumedStreams atomic.Uint32
 	// copying is the copier that read a chunk in the previous job, or nil. finishCopy completes that chunk.
 	copying *copier
+	// batching is the stream whose output may be waiting in its pipe, or nil. Only jobs change it. See batcher.
+	batching atomic.Pointer[output]
 	// session holds the latest child and its pipes, even after the child has exited. It may be nil.
 	session *session
 	// launching is the start in progress, or nil.
@@ -207,15 +210,19 @@ func causeOf(ctx context.Context) process.Cause {
 // the process will start as soon as it has stopped. An unusable command line yields a *CommandError and leaves
 // the state unchanged. Any other spawn failure yields a *SpawnError.
 func (a *Actor) Start(ctx context.Context) error {
-	_, err := a.StartWatched(ctx)
+	_, err := a.StartWatched(ctx, intent.Command{}, func() error { return nil })
 	return err
 }
 
-// StartWatched is like Start, but also returns a Watch that begins just before the start.
-func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
+// StartWatched is like Start, but also returns a Watch that begins just before the start. The actor first calls
+// admit, which must not block, and returns its error. So no stop can come between that check and the start.
+func (a *Actor) StartWatched(ctx context.Context, request intent.Command, admit func() error) (*Watch, error) {
 	var steps *Watch
 	err := a.call(ctx, func() error {
-		if !IsForCluster(ctx) {
+		if err := admit(); err != nil {
+			return err
+		}
+		if !request.IsFromCluster {
 			if err := a.checkStartAllowed(); err != nil {
 				return err
 			}
@@ -280,7 +287,7 @@ func (a *Actor) CheckSchedule() { a.postEvent(process.TimerFired{}) }
 // Stop sends the stop signal and returns. SIGKILL follows after stopwaitsecs. In BACKOFF, Stop cancels the
 // retries, and between two scheduled runs it only ends the schedule. If hold is true, no signal is sent until
 // DependentsStopped is called.
-func (a *Actor) Stop(ctx context.Context, hold bool) error {
+func (a *Actor) Stop(ctx context.Context, request intent.Command, hold bool) error {
 	return a.call(ctx, func() error {
 		if a.machine.State() == process.Backoff {
 			// Otherwise the process would be STOPPED while members of its process group still run.
@@ -288,8 +295,9 @@ func (a *Actor) Stop(ctx context.Context, hold bool) error {
 		}
 		// A stop by the cluster, for example to move a run, keeps the schedule of a job that runs under a
 		// lease. Only users end such a schedule.
-		keepSchedule := IsForCluster(ctx) && a.ownership().Leased
-		return a.stepAndSignal(process.DoStop{Hold: hold, For: causeOf(ctx), KeepSchedule: keepSchedule})
+		keepSchedule := request.IsFromCluster && a.ownership().Leased
+		stop := process.DoStop{Hold: hold, For: causeOf(ctx), KeepSchedule: keepSchedule, PrecedesStart: request.IsRestart}
+		return a.stepAndSignal(stop)
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -241,7 +242,7 @@ func TestStopWaitsThenKills(t *testing.T) {
 		s.sleep(5 * time.Second)
 		child := s.fake.last()
 		child.obeys = func(sig syscall.Signal) bool { return sig == syscall.SIGKILL }
-		if err := s.Stop(s.t.Context(), false); err != nil {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); err != nil {
 			t.Fatal(err)
 		}
 		s.expect("0s STARTING", "1s RUNNING", "5s STOPPING")
@@ -271,7 +272,7 @@ func TestKillIsRepeated(t *testing.T) {
 		s.start()
 		child := s.fake.last()
 		child.obeys = func(syscall.Signal) bool { return false }
-		s.Stop(s.t.Context(), false)
+		s.Stop(s.t.Context(), intent.Command{}, false)
 		s.sleep(2500 * time.Millisecond)
 		if got := child.got(); got != "[SIGTERM SIGKILL SIGKILL SIGKILL]" {
 			t.Errorf("signals %s", got)
@@ -287,7 +288,7 @@ func TestStopInBackoff(t *testing.T) {
 	}, func(s *stage) {
 		s.start()
 		s.sleep(1500 * time.Millisecond)
-		if err := s.Stop(s.t.Context(), false); err != nil {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); err != nil {
 			t.Fatal(err)
 		}
 		s.sleep(time.Hour)
@@ -392,7 +393,7 @@ func TestStopCancelsRestart(t *testing.T) {
 	}, func(s *stage) {
 		s.start()
 		s.sleep(500 * time.Millisecond)
-		if err := s.Stop(s.t.Context(), false); !errors.Is(err, process.ErrNotRunning) {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); !errors.Is(err, process.ErrNotRunning) {
 			t.Errorf("stop: %v", err)
 		}
 		s.sleep(time.Hour)
@@ -420,7 +421,7 @@ func TestExtraArgsStay(t *testing.T) {
 			if got := fmt.Sprintf("%q", s.fake.last().Args); got != `["p" "-a" "-x" "y z"]` {
 				t.Errorf("args %s", got)
 			}
-			s.Stop(s.t.Context(), false)
+			s.Stop(s.t.Context(), intent.Command{}, false)
 			synctest.Wait()
 		}
 		if s.Info().ExtraArgs != "-x 'y z'" {
@@ -468,7 +469,7 @@ func TestSignals(t *testing.T) {
 			t.Errorf("refused signal: %v", err)
 		}
 		s.expect("0s STARTING") // The process state is unchanged.
-		if err := s.Stop(s.t.Context(), false); !errors.Is(err, unix.EPERM) {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); !errors.Is(err, unix.EPERM) {
 			t.Errorf("refused stop: %v", err)
 		}
 		s.expect("0s STARTING", "0s STOPPING", "0s UNKNOWN")
@@ -482,7 +483,7 @@ func TestSignalToTheDead(t *testing.T) {
 	onStage(t, nil, func(s *stage) {
 		s.start()
 		s.fake.last().killErr = ErrGone
-		if err := s.Stop(s.t.Context(), false); err != nil {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); err != nil {
 			t.Errorf("stop: %v", err)
 		}
 		s.fake.last().exit(0)
@@ -572,7 +573,7 @@ func TestFaultOfWhoIsTold(t *testing.T) {
 		}
 		s.fake.last().say(Stdout, "x")
 		time.Sleep(2 * time.Second)
-		if err := s.Stop(s.t.Context(), false); err != nil {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); err != nil {
 			t.Error(err)
 		}
 		s.expect("0s STARTING", "1s RUNNING", "2s STOPPING", "2s STOPPED")

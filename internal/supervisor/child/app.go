@@ -56,7 +56,7 @@ func limitLogToGroup(app process.App, access *logfile.Access) {
 	}
 }
 
-// WithholdFromApps adds to the daemon's variables that the commands of apps do not inherit. A variable stays
+// WithholdFromApps adds to the daemon's variables that no version of any app inherits. A variable stays
 // withheld, because a credential can remain valid after its option was removed.
 func (s *System) WithholdFromApps(names []string) {
 	for _, name := range names {
@@ -79,7 +79,7 @@ func (s *System) inheritedBy(app process.App, environ []string) []string {
 	return slices.DeleteFunc(slices.Clone(environ), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		_, isWithheld := s.withheld.Load(name)
-		return isWithheld || slices.Contains(unitFolderVariables, name)
+		return isWithheld || slices.Contains(app.Withheld, name) || slices.Contains(unitFolderVariables, name)
 	})
 }
 

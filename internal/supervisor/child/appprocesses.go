@@ -199,7 +199,7 @@ func (p *AppProcesses) find(trees []appTree) []leftover.Process {
 		}
 		lineages = append(lineages, kin)
 	}
-	return p.system.scanner.Descendants(lineages, p.system.reaper.isTracked)
+	return p.system.scanner.Descendants(lineages, p.system.reaper.IsTracked)
 }
 
 // noLeader is a value for Lineage.Leader that matches no process group.
@@ -211,7 +211,7 @@ func (t appTree) resumeLeftover(s *System) {
 		cgroup.Thaw(t.cgroup)
 	}
 	if leftover.Stopped(t.kin.Leader) {
-		for _, p := range slices.Backward(t.kin.Descendants(s.reaper.isTracked)) {
+		for _, p := range slices.Backward(t.kin.Descendants(s.reaper)) {
 			p.Signal(syscall.SIGCONT)
 		}
 	}

@@ -8,15 +8,24 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// The replica of an app is its whole process tree. When its child has exited, the actor stops the descendants, and only
-// then reports the exit to the state machine. Hence neither post_stop nor a successor runs alongside them.
+// Where process.TreeRule says so, a process is its whole tree. When its child has exited, the actor stops the
+// descendants, and only then reports the exit to the state machine. Hence neither post_stop nor a successor runs
+// alongside them.
 
-// stopsTree reports whether the descendants of a child are stopped gracefully when it exits. A lease and kill_tree
-// kill them at once instead.
-func (a *Actor) stopsTree(s *session) bool {
+// mayStopTree reports whether the descendants of a child can be stopped gracefully. A lease and kill_tree kill them at
+// once instead.
+func (a *Actor) mayStopTree(s *session) bool {
 	_, isReal := s.child.(*osChild)
-	return isReal && a.machine.Spec().AppDefaults.StopsTree && !a.killsTree()
+	return isReal && !a.killsTree()
 }
+
+// stopsTree reports whether the descendants of the child or parallel run with a pid are stopped if it exits now.
+func (a *Actor) stopsTree(s *session, pid int) bool {
+	return a.machine.StopsTree(pid) && a.mayStopTree(s)
+}
+
+// SetOptOuts replaces the OptOuts of the process. It does not block.
+func (a *Actor) SetOptOuts(o process.OptOuts) { a.postEvent(process.SetOptOuts{OptOuts: o}) }
 
 // stopTreeAndReportExit stops the descendants of the exited child, and reports its exit when they are gone.
 func (a *Actor) stopTreeAndReportExit(exit SavedGroup) {
@@ -30,7 +39,7 @@ func (a *Actor) stopDescendants(s *session, exit SavedGroup) *survivors {
 	c := s.child.(*osChild)
 	stop := &treeStop{
 		plan:       a.machine.PlanTreeStop(exit.Leader),
-		tree:       c.newAppTree(a.machine.Spec(), exit.Leader, slices.Concat(c.descendants, exit.Descendants)),
+		tree:       c.newRunTree(a.machine.Spec(), exit.Leader, slices.Concat(c.descendants, exit.Descendants)),
 		isSignaled: exit.IsSignaled,
 	}
 	if s.isTreeKilled {
@@ -48,9 +57,9 @@ func (a *Actor) stopDescendants(s *session, exit SavedGroup) *survivors {
 	return rest
 }
 
-// newAppTree returns the tree of a child that had the pid leader. seen lists known descendants. It may be called from
+// newRunTree returns the tree of a child that had the pid leader. seen lists known descendants. It may be called from
 // any goroutine.
-func (c *osChild) newAppTree(spec *process.Spec, leader int, seen []leftover.Process) *tree {
+func (c *osChild) newRunTree(spec *process.Spec, leader int, seen []leftover.Process) *tree {
 	t := &tree{
 		system: c.system,
 		name:   spec.Name,
@@ -58,10 +67,16 @@ func (c *osChild) newAppTree(spec *process.Spec, leader int, seen []leftover.Pro
 	}
 	t.kin.Scanner = &c.system.scanner
 	// Parallel runs share their cgroup and their names, so neither identifies the descendants of one run.
-	if spec.Overlap != process.OverlapAllow {
+	if spec.Overlap == process.OverlapAllow {
+		return t
+	}
+	t.kin.Group = spec.Group
+	t.kin.Name = spec.Name
+	if spec.TreeRule() == process.TreeEndsAlways {
 		t.cgroup = c.cgroup
-		t.kin.Group = spec.Group
-		t.kin.Name = spec.Name
+	}
+	if !spec.IsInApp() { // Processes that an earlier run has detached must keep running.
+		t.kin.Since = c.since
 	}
 	return t
 }

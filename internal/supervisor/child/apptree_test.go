@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/cgroup"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
@@ -25,7 +26,7 @@ func TestStopSignalReachesDescendants(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, other := flight(t, apart{realSystem()}, how, func(spec *process.Spec) { spec.Name = "other" })
 			b, pid := flight(t, apart{realSystem()}, how, asAppReplica)
-			if err := b.Stop(t.Context(), false); err != nil {
+			if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 				t.Fatal(err)
 			}
 			b.await(process.Stopped)
@@ -51,7 +52,7 @@ func TestCrashKillsStubbornDescendants(t *testing.T) {
 
 func TestUpgradeAmidTreeStop(t *testing.T) {
 	b, pid := flight(t, apart{realSystem()}, "("+ignoresSIGTERM+" env -i %s >/dev/null 2>&1 &)", asAppReplica)
-	if err := b.Stop(t.Context(), false); err != nil {
+	if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/lib/secret"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -30,6 +31,9 @@ type AttachedCommand struct {
 	Files [3]*os.File
 	// HasTerminal makes stdin the controlling terminal.
 	HasTerminal bool
+	// IsInSet gives the command the secrets of its group even if the daemon has not loaded that group yet. It must be
+	// true only if a set defines the group.
+	IsInSet bool
 }
 
 // attachment holds what Spawn and ExecShim do differently for an attached command. Such a command leads a session, so
@@ -47,6 +51,10 @@ type Attached struct {
 	name    process.Namespec
 	folders *sandbox.Run
 	exited  <-chan syscall.WaitStatus
+	// grace is the time between SIGTERM and SIGKILL for the process tree.
+	grace time.Duration
+	// secrets holds the values of the command's environment that must be masked if the daemon keeps its output.
+	secrets []secret.String
 }
 
 // StartAttached starts a command. The error is a *CommandError if the executable is missing or unusable.
@@ -74,7 +82,14 @@ func (s *Shared) StartAttached(ctx context.Context, c AttachedCommand) (*Attache
 		folders.End()
 		return nil, err
 	}
-	return &Attached{child: spawned.(*osChild), name: spec.Namespec(), folders: folders, exited: sink.exited}, nil
+	return &Attached{
+		child:   spawned.(*osChild),
+		name:    spec.Namespec(),
+		folders: folders,
+		exited:  sink.exited,
+		grace:   process.Seconds(AttachedGraceSecs),
+		secrets: append(secretsIn(&cmd, spec), secret.FindPasswords(cmd.Env)...),
+	}, nil
 }
 
 func (s *Shared) buildAttached(ctx context.Context, c AttachedCommand, folders *sandbox.Run) (Command, error) {
@@ -89,6 +104,7 @@ func (s *Shared) buildAttached(ctx context.Context, c AttachedCommand, folders *
 		Owner:      spec.Namespec().String(),
 		Await:      true,
 		isOneOff:   true,
+		isInSet:    c.IsInSet,
 		admit:      s.admission(spec),
 		attachment: &attachment{HasTerminal: c.HasTerminal, files: c.Files},
 		Record: &leftover.Child{
@@ -147,13 +163,13 @@ func (a *Attached) Wait(ctx context.Context) (status syscall.WaitStatus, err err
 	defer a.child.removeCgroup()
 	select {
 	case status = <-a.exited:
-		if text := a.child.execError(); text != "" {
+		if text := a.child.execError().text; text != "" {
 			err = &CommandError{Kind: ErrNotExecutable, Text: text}
 		}
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 		// The second test shows that the pid was not reused before the lookup.
-		if leader, _, lives := leftover.Lookup(a.PID()); lives && a.child.system.reaper.isTracked(a.PID()) {
+		if leader, _, lives := leftover.Lookup(a.PID()); lives && a.child.system.reaper.IsTracked(a.PID()) {
 			a.child.descendants = []leftover.Process{leader}
 		}
 	}
@@ -178,7 +194,7 @@ func (a *Attached) terminateTree() {
 			p.Signal(syscall.SIGCONT) // A suspended job handles signals only after it continues.
 		}
 	}
-	deadline := time.After(process.Seconds(AttachedGraceSecs))
+	deadline := time.After(a.grace)
 	for _, p := range c.descendants {
 		gone := make(chan struct{})
 		c.system.watchForeign(p.PID, p.Started, func(syscall.WaitStatus) { close(gone) })

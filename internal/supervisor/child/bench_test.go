@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -52,7 +53,7 @@ func BenchmarkStartStop(b *testing.B) {
 			b.Fatal(err)
 		}
 		until(b, steps, func(i process.Info) bool { return i.State == process.Running })
-		a.Stop(b.Context(), false)
+		a.Stop(b.Context(), intent.Command{}, false)
 		until(b, steps, func(i process.Info) bool { return i.State == process.Stopped })
 	}
 }
@@ -71,7 +72,7 @@ func BenchmarkRestart(b *testing.B) {
 		until(b, steps, func(i process.Info) bool { return i.State == process.Running && i.PID != pid })
 	}
 	b.StopTimer()
-	a.Stop(b.Context(), false)
+	a.Stop(b.Context(), intent.Command{}, false)
 }
 
 // BenchmarkLog measures copying a child's output to a rotating log file.

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
@@ -50,6 +51,8 @@ func (a *Actor) updateChecks() {
 	q := a.newProbeRequest(check, alive)
 	if alive {
 		q.Period = a.machine.Spec().HealthCheck().Period
+	} else if delay := a.machine.Spec().ReadyDelay(); delay > 0 {
+		q.Delay = max(0, delay-time.Since(a.machine.Info().Start))
 	}
 	a.activeCheck = asked
 	asked.task = a.cfg.Prober.Start(q, func(err error) {
@@ -114,9 +117,12 @@ func (a *Actor) newProbeRequest(check process.Check, alive bool) probe.Request {
 		if alive {
 			hook = "alive_check"
 		}
-		q.Run = a.newCheckRunner(check.Target, hook)
+		command := a.newCheckCommand(check.Target, hook)
+		q.Run = command.run
+		q.ExecError = command.execError
 	}
-	if check.Kind == process.CheckUnix && a.run != nil && !isDaemonSocket(spec, check.Target) {
+	// The file of a socket that the daemon holds is never in a private /tmp.
+	if check.Kind == process.CheckUnix && a.run != nil && !spec.ConnectsToOwnSocket(check) {
 		q.HostPath = a.run.HostPath
 	}
 	return q
@@ -131,7 +137,7 @@ func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 		a.reportReady()
 	case !q.isAliveCheck:
 		a.counters.awaitedFailure.Store(new(err))
-		_ = a.step(process.ReadyChecked{Err: err.Error()})
+		_ = a.step(process.ReadyChecked{Err: err.Error(), IsSkipped: errors.Is(err, probe.ErrNotPerformed)})
 	case err == nil:
 		q.failures = 0
 		a.counters.silent.Store(false)
@@ -163,11 +169,11 @@ func (a *Actor) reportAlive(sign process.Sign) {
 	}
 }
 
-// newCheckRunner returns a function that runs the command of a check. The command runs like the program, except
+// newCheckCommand returns the command of a check. The command runs like the program, except
 // that its output is not logged. option names the command in the crash recovery record.
-func (a *Actor) newCheckRunner(line, option string) probe.Runner {
+func (a *Actor) newCheckCommand(line, option string) *checkCommand {
 	guard, extraEnv := a.leaseGuard()
-	c := &checkCommand{
+	return &checkCommand{
 		actor:    a,
 		spec:     a.machine.Spec(),
 		folders:  a.run,
@@ -177,7 +183,6 @@ func (a *Actor) newCheckRunner(line, option string) probe.Runner {
 		extraEnv: append(extraEnv, a.pidVariable()...),
 		record:   a.recoveryRecord(option),
 	}
-	return c.run
 }
 
 // checkCommand is the command of a health check. Its runs never overlap.
@@ -193,6 +198,8 @@ type checkCommand struct {
 	record   leftover.Child
 	// lookup caches the resolved command. It is nil before the first run and after a failed lookup.
 	lookup *commandLookup
+	// lastChild is the child of the latest run, or nil.
+	lastChild Child
 }
 
 // commandLookup resolves a check command in the background. It may outlast the check that started it.
@@ -235,8 +242,19 @@ func (c *checkCommand) run(ctx context.Context, ended func(syscall.WaitStatus)) 
 	if err != nil {
 		return nil, err
 	}
+	c.lastChild = child
 	// An error from Kill means that the command has just exited.
 	return func() { _ = child.Kill(syscall.SIGKILL, true) }, nil
+}
+
+// execError implements probe.Request.ExecError.
+func (c *checkCommand) execError() error {
+	if child, ok := c.lastChild.(execErrorReporter); ok {
+		if failure := child.execError(); failure != (execFailure{}) {
+			return failure
+		}
+	}
+	return nil
 }
 
 // exitSink is a Sink that ignores output and receives only the exit status.
@@ -281,9 +299,9 @@ func (a *Actor) updateWatchdog(running bool) {
 // maxReadyLine is how many bytes of each output line a log-based ready_check searches.
 const maxReadyLine = 64 << 10
 
-// lineCheck searches the output lines of a process for a regular expression.
+// lineCheck searches the output lines of a process for a regular expression, with and without their colours.
 type lineCheck struct {
-	text *regexp.Regexp
+	text *pattern.Matcher
 	// lines holds the incomplete last line of each Stream.
 	lines [3][]byte
 	found bool
@@ -299,7 +317,7 @@ func newLineCheck(c process.Check) *lineCheck {
 	if err != nil {
 		return nil
 	}
-	return &lineCheck{text: text}
+	return &lineCheck{text: pattern.NewMatcher(text)}
 }
 
 func (c *lineCheck) consume(s Stream, data []byte) {

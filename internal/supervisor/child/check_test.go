@@ -1,8 +1,10 @@
 package child
 
 import (
+	"os"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -201,6 +203,33 @@ func TestNotices(t *testing.T) {
 		say("WATCHDOG_USEC=5000000") // Without watchdog_secs, the request is ignored.
 		if say("WATCHDOG=1"); s.Info().Unhealthy != (process.Unhealthy{}) {
 			t.Errorf("it is well again, and is %+v", s.Info().Unhealthy)
+		}
+	})
+}
+
+func TestCheckThatCannotStartStopsNothing(t *testing.T) {
+	check := process.Check{Kind: process.CheckCommand, Target: "check"}
+	checked(t, func(s *process.Spec) { s.Ready, s.Alive, s.AlivePeriod = check, check, time.Second }, func(s *stage) {
+		var isShort atomic.Bool
+		s.fake.script = func(_ int, c *fakeChild) error {
+			switch {
+			case c.Args[0] != "check":
+			case isShort.Load():
+				return os.NewSyscallError("fork", syscall.EAGAIN)
+			default:
+				c.exit(0)
+			}
+			return nil
+		}
+		isShort.Store(true)
+		s.start()
+		pid := s.Info().PID
+		for _, want := range []process.State{process.Starting, process.Running, process.Running} {
+			s.sleep(2 * time.Minute)
+			if info := s.Info(); info.State != want || info.PID != pid {
+				t.Fatalf("got %s with pid %d, want %s with pid %d", info.State, info.PID, want, pid)
+			}
+			isShort.Store(!isShort.Load())
 		}
 	})
 }

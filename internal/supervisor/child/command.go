@@ -1,7 +1,6 @@
 package child
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/lib/secret"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/shell"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -127,7 +127,7 @@ func searchPath(env []string, own []process.EnvVar) []string {
 
 // completeCommand sets the sandbox and the environment of cmd. The variables come from these sources, and later
 // ones override earlier ones: the daemon, Supervisor's SUPERVISOR_* variables, env_files, the program's
-// environment option, secret_env, the secrets of its app, Config.Inject, and extraEnv. With Spec.EnvFilesOverride,
+// environment option, secret_env, the cluster's secrets, Config.Inject, and extraEnv. With Spec.EnvFilesOverride,
 // env_files override the environment option. waitFor is called with the name of each file before it is read. warn
 // receives the warnings about env_files and HOME.
 func (s *Shared) completeCommand(
@@ -140,10 +140,12 @@ func (s *Shared) completeCommand(
 	if err != nil {
 		return err
 	}
-	appSecrets, err := s.appSecrets(spec)
+	waitFor("the cluster's store of secrets")
+	appSecrets, err := s.appSecrets(ctx, spec, cmd.isInSet)
 	if err != nil {
 		return err
 	}
+	waitFor("command")
 	for _, v := range appSecrets {
 		secrets = append(secrets, v.Name+"="+v.Value.Reveal())
 		cmd.appSecrets = append(cmd.appSecrets, v.Value)
@@ -307,6 +309,9 @@ func readEnvFiles(
 		if errors.Is(err, fs.ErrNotExist) && f.Optional {
 			continue
 		}
+		if err == nil {
+			text, err = textfile.Decode(secret.RedactIndented(f.Path), text)
+		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("env_files: %w", redactError(err))
 		}
@@ -323,6 +328,15 @@ func readEnvFiles(
 		value, err := readVariables(ctx, spec.App, s.Path)
 		if err != nil {
 			return nil, nil, fmt.Errorf("secret_env: %w", redactError(err))
+		}
+		// The file is not decoded, because it may be a key, which must reach the program byte for byte.
+		path := secret.RedactIndented(s.Path)
+		if strings.Contains(value, "\x00") {
+			return nil, nil, fmt.Errorf("secret_env: %s has a zero byte, which no variable can have: "+
+				"save text as UTF-8, and encode binary data in base64", path)
+		}
+		if strings.HasPrefix(value, "\ufeff") {
+			warn(path + " begins with a byte-order mark, which is a part of the secret: save the file without one")
 		}
 		secrets = append(secrets, s.Name+"="+strings.TrimSuffix(strings.TrimSuffix(value, "\n"), "\r"))
 	}
@@ -343,8 +357,6 @@ func readVariables(ctx context.Context, app process.App, path string) (string, e
 		return "", err
 	case len(text) > envfile.MaxSize:
 		return "", fmt.Errorf("%s has more than %d bytes", path, envfile.MaxSize)
-	case bytes.IndexByte(text, 0) >= 0:
-		return "", fmt.Errorf("%s has a zero byte, which no variable can have", path)
 	}
 	return string(text), nil
 }

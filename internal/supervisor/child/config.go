@@ -44,8 +44,12 @@ type Shared struct {
 	// Inject returns extra environment variables for a starting child, which override the configured ones. It
 	// may be nil.
 	Inject func(process.Namespec) []string
-	// AppSecrets returns the current secrets of an app. It may be nil.
-	AppSecrets func(app string) []AppSecret
+	// AppSecrets returns the current secrets that are stored under the name of an app or a group. It may be nil.
+	AppSecrets func(name string) []AppSecret
+	// AwaitSecrets returns when AppSecrets has the secrets of the cluster, or with an error. It may be nil.
+	AwaitSecrets func(context.Context) error
+	// IsInSet reports whether a set defines a group. It may be nil, and must not block.
+	IsInSet func(group string) bool
 	// AdmitApp returns why this node must not run an app now. It is called before each fork of a replica, a job, a hook
 	// of a start and an attached command. It may be nil, and must not block.
 	AdmitApp func(app string) error
@@ -72,6 +76,9 @@ type Shared struct {
 	Marks *logfile.TimeIndex
 	// Forwarder sends output lines to remote syslog servers.
 	Forwarder *logfile.Forwarder
+
+	// batchTime replaces the constant of that name in tests.
+	batchTime time.Duration
 
 	latches latch.Pool
 	changes atomic.Uint64

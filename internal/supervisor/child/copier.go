@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -30,7 +31,7 @@ const (
 //   - Every job begins with Actor.finishCopy. Jobs and hooks therefore see the same order as without a copier.
 //   - While a pipe has a copier, the actor does not arm the System's poller for it.
 //
-// Only mailbox jobs change the fields.
+// Only mailbox jobs change the fields other than batcher.
 type copier struct {
 	out   *output
 	child *osChild
@@ -42,6 +43,7 @@ type copier struct {
 	chunk copiedChunk
 	// converted holds a copy of the text if log_format or strip_ansi applies, because the actor reuses their buffers.
 	converted []byte
+	batcher   batcher
 }
 
 // copiedChunk is a chunk of output on its way through a copier.
@@ -101,7 +103,7 @@ func (o *output) startCopierIfBusy() {
 	if pipe == nil {
 		return
 	}
-	c := &copier{out: o, child: child, pipe: pipe}
+	c := &copier{out: o, child: child, pipe: pipe, batcher: newBatcher(cmp.Or(o.actor.cfg.batchTime, batchTime))}
 	c.review = time.AfterFunc(busyInterval, func() { _ = c.call(c.stopIfIdle) })
 	o.copier = c
 	go c.run()
@@ -123,6 +125,7 @@ func (o *output) stopCopier() {
 		return
 	}
 	o.copier = nil
+	o.actor.batching.CompareAndSwap(o, nil)
 	o.chunks, o.countedSince = 0, time.Now()
 	c.review.Stop()
 	c.child.reclaim(o.stream, c.pipe)
@@ -144,9 +147,12 @@ func (a *Actor) finishCopy() {
 // errCopierStopped is returned by copier.call after the actor has stopped the copier.
 var errCopierStopped = errors.New("the copier was stopped")
 
+// copierContext is the context of a copier's job, which the mailbox does not begin with Actor.collectBatch.
+type copierContext struct{ context.Context }
+
 // call runs f as a mailbox job, unless the copier has been stopped.
 func (c *copier) call(f func()) error {
-	return c.out.actor.call(context.Background(), func() error {
+	return c.out.actor.call(copierContext{Context: context.Background()}, func() error {
 		if c.out.copier != c {
 			return errCopierStopped
 		}
@@ -159,8 +165,11 @@ func (c *copier) call(f func()) error {
 func (c *copier) run() {
 	if conn, err := c.pipe.SyscallConn(); err == nil {
 		// After any error, the copier ends and the actor reads the pipe again.
-		_ = conn.Read(func(uintptr) (isDone bool) { return c.copyAvailable() != nil })
+		_ = conn.Read(func(uintptr) (isDone bool) {
+			return !c.batcher.postpones(time.Now()) && c.copyAvailable() != nil
+		})
 	}
+	c.batcher.alarm.close()
 	c.child.closeLent(c.pipe)
 	_ = c.call(c.handBack)
 }
@@ -201,11 +210,14 @@ func (c *copier) readChunk() bool {
 	n, err := unix.Read(c.child.fds[o.stream], *buffer.bytes)
 	if n <= 0 {
 		buffer.release()
-		if !errors.Is(err, unix.EAGAIN) {
+		if errors.Is(err, unix.EAGAIN) {
+			c.planBatch()
+		} else {
 			c.handBack()
 		}
 		return false
 	}
+	c.batcher.bytes += n
 	data := (*buffer.bytes)[:n]
 	if o.stream == Stderr {
 		s.readStreams(1 << Stdout) // Stdout comes first, as in readStreams.

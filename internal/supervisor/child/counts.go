@@ -32,6 +32,8 @@ type Traffic struct {
 	Failures uint64 `json:"Failures"`
 	// Lost is the error of the last write, or "" if that write succeeded.
 	Lost string `json:"Lost,omitempty"`
+	// Unrotated is the error of the last rotation, or "" if a new file has begun since. An upgrade in place drops it.
+	Unrotated string `json:"-"`
 }
 
 // counters holds the live values behind Counts. The actor and its log writers update them, and any goroutine
@@ -51,6 +53,16 @@ type traffic struct {
 	bytes, rotations, failures atomic.Uint64
 	// lost points to the error text of the last write. It is nil if that write succeeded.
 	lost atomic.Pointer[string]
+	// unrotated points to the error text of a failed rotation. It is nil if a new file has begun since.
+	unrotated atomic.Pointer[string]
+}
+
+func (t *traffic) setRotationError(err error) {
+	if err == nil {
+		t.unrotated.Store(nil)
+		return
+	}
+	t.unrotated.Store(new(redactError(err).Error()))
 }
 
 // Counts returns the current statistics. It does not block.
@@ -67,6 +79,9 @@ func (a *Actor) Counts() Counts {
 		c.Logs[stream] = Traffic{Bytes: t.bytes.Load(), Rotations: t.rotations.Load(), Failures: t.failures.Load()}
 		if lost := t.lost.Load(); lost != nil {
 			c.Logs[stream].Lost = *lost
+		}
+		if unrotated := t.unrotated.Load(); unrotated != nil {
+			c.Logs[stream].Unrotated = *unrotated
 		}
 	}
 	return c

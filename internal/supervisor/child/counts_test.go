@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -24,7 +25,7 @@ func TestStartsAreCounted(t *testing.T) {
 		{"again", nil, func(s *stage) {
 			s.start()
 			s.sleep(2 * time.Second)
-			_ = s.Stop(s.t.Context(), false)
+			_ = s.Stop(s.t.Context(), intent.Command{}, false)
 			s.sleep(time.Second) // The actor handles the exit of the child.
 			s.start()
 		}, 2, 0},

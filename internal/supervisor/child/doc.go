@@ -24,6 +24,7 @@
 //   - Stopping descendants: group.go, tree.go.
 //   - All processes of an app: appprocesses.go, apppause.go.
 //   - Output: session.go, output.go, copier.go, logs.go, target.go, filequeue.go, asyncwriter.go, tail.go.
+//   - Output that is copied in batches: batch.go, deep.go, alarm.go.
 //   - Clustering: lease.go, leasetree.go, takeover.go, addresses.go, addresswatch.go.
 //   - Upgrades and recovery after a daemon crash: freeze.go, leftover.go, poststop.go.
 //   - The operating system: spawner.go, system.go, reaper.go, poller.go, pipes.go, exec.go, resources.go.

@@ -21,6 +21,13 @@ func TestEnvFilesOverrideEnvironment(t *testing.T) {
 	}
 }
 
+func TestVersionDoesNotInheritWithheldVariables(t *testing.T) {
+	app := process.App{Name: "shop", Withheld: []string{"PASSWORD"}}
+	if got := new(System).inheritedBy(app, []string{"PASSWORD=tiger", "LANG=C"}); !slices.Equal(got, []string{"LANG=C"}) {
+		t.Errorf("the version inherits %q, want only LANG", got)
+	}
+}
+
 func TestAppsDoNotInheritFoldersOfUnit(t *testing.T) {
 	environ := []string{"STATE_DIRECTORY=/var/lib/supvisors", "LANG=C", "LOGS_DIRECTORY=/var/log/supervisor"}
 	var s System

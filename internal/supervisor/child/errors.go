@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/lib/safepath"
 	"github.com/supvisors/supvisors/internal/lib/secret"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Actor methods return these errors. They also pass on the errors of process.Machine unchanged, such as
@@ -69,6 +70,8 @@ type SpawnError struct {
 	Text string
 	// IsExplanation is true if Text is only an explanation, without a leading Supervisor message.
 	IsExplanation bool
+	// Kind classifies an error of Spawner.Spawn, or is empty.
+	Kind process.SpawnErrKind
 }
 
 func (e *SpawnError) Error() string { return e.Text }

@@ -295,8 +295,9 @@ func (job *shim) run(path string, argv []string) error {
 	if _, limited := errors.AsType[*setupError](err); limited {
 		return err
 	}
-	return fmt.Errorf("couldn't exec %s: %s", argv[0],
-		appendCause(errnoName(err), explainExecError(path, argv, env, err)))
+	errno, _ := errors.AsType[syscall.Errno](err)
+	cause := appendCause(errnoName(err), explainExecError(path, argv, env, err))
+	return execFailure{text: fmt.Sprintf("couldn't exec %s: %s", argv[0], cause), errno: errno}
 }
 
 // chdirError explains why a program cannot enter its directory. The text goes to the log of the program, too.

@@ -41,6 +41,7 @@ func (c *checkCommand) spawnWithOutput(
 	if err != nil {
 		return nil, err
 	}
+	c.lastChild = child
 	var mu sync.Mutex // mu guards child.
 	output := new(newTail(&cmd, c.spec))
 	read := func(isLast bool) {

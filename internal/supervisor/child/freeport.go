@@ -42,5 +42,8 @@ func checkPortIsFree(ctx context.Context, port int) error {
 		return nil
 	}
 	conn.Close()
-	return &SpawnError{Text: fmt.Sprintf("the port %d %s", port, process.PortInUse)}
+	return &SpawnError{
+		Text: fmt.Sprintf("the port %d is already in use: stop the process that listens there, or set another port", port),
+		Kind: process.SpawnErrPortInUse,
+	}
 }

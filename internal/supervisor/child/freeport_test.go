@@ -27,8 +27,9 @@ func TestTakenPortFailsStartOnlyWithDomain(t *testing.T) {
 	start().await(process.Running)
 
 	b := start(domain.Entry{Name: "a.test"})
-	if info := b.await(process.Fatal); !strings.Contains(info.SpawnErr, "already in use") {
-		t.Errorf("the start fails with %q", info.SpawnErr)
+	info := b.await(process.Fatal)
+	if !strings.Contains(info.SpawnErr, "already in use") || info.SpawnErrKind != process.SpawnErrPortInUse {
+		t.Errorf("the start fails with %q, of the kind %q", info.SpawnErr, info.SpawnErrKind)
 	}
 
 	withSocket := *b.spec

@@ -55,7 +55,7 @@ type SavedGroup struct {
 	Stopping bool               `json:"stopping"`
 	// Tree is set if the stop also covers descendants that have left the process group.
 	Tree bool `json:"tree,omitempty"`
-	// Descendants lists the known descendants of an app's replica. IsSignaled is set once they have the stop signal.
+	// Descendants lists the known descendants of the child. IsSignaled is set once they have the stop signal.
 	Descendants []leftover.Process `json:"descendants,omitempty"`
 	IsSignaled  bool               `json:"signaled,omitempty"`
 }
@@ -283,7 +283,7 @@ func (a *Actor) restore(saved *Saved) error {
 			s.sockets = a.socketsFor(spec)
 		}
 	}
-	if r := saved.Rest; r != nil && r.Stopping && a.stopsTree(a.session) {
+	if r := saved.Rest; r != nil && r.Stopping && a.stopsTree(a.session, r.Leader) {
 		a.mailbox.post(func() error { a.stopTreeAndReportExit(*r); return nil })
 	} else if r != nil {
 		if !r.Tree {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -99,7 +100,7 @@ func (d *image) first(ctx context.Context) {
 	check(d.late.Start(ctx))
 	check(d.group.Start(ctx))
 	d.until("the group is up", func() bool { return strings.Contains(d.read("group"), "up\n") })
-	check(d.group.Stop(ctx, false))
+	check(d.group.Stop(ctx, intent.Command{}, false))
 	d.until("its leader has ended", func() (ended bool) {
 		check(d.group.call(ctx, func() error { ended = d.group.survivors != nil; return nil }))
 		return ended
@@ -127,7 +128,7 @@ func (d *image) second(ctx context.Context) {
 	check(d.cat.WriteStdin(ctx, []byte("two\n")))
 	d.awaitLog("one\ntwo\n")
 	steps := d.cat.Watch()
-	check(d.cat.Stop(ctx, false))
+	check(d.cat.Stop(ctx, intent.Command{}, false))
 	stopping, err := steps.Next(ctx)
 	check(err)
 	stopped, err := steps.Next(ctx)

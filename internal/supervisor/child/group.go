@@ -31,7 +31,7 @@ type survivors struct {
 	stopping bool
 	// tree is set if all descendants are being ended, not only the process group.
 	tree bool
-	// stop is the graceful stop of the descendants of an app's replica, or nil.
+	// stop is the graceful stop of the descendants, or nil.
 	stop *treeStop
 }
 
@@ -184,7 +184,7 @@ func (a *Actor) killSurvivorsAndWait() bool {
 // handleChildExit handles the exit of the child. With killasgroup, a stop continues until the whole process
 // group has exited.
 func (a *Actor) handleChildExit(status syscall.WaitStatus) {
-	if a.stopsTree(a.session) {
+	if a.machine.StopsTreeAfter(status) && a.mayStopTree(a.session) {
 		a.stopTreeAndReportExit(SavedGroup{Leader: a.machine.PID(), Status: status})
 		return
 	}

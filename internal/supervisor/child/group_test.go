@@ -2,7 +2,6 @@ package child
 
 import (
 	"context"
-	"errors"
 	"regexp"
 	"strconv"
 	"strings"
@@ -10,7 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
@@ -46,7 +47,12 @@ func (b *bench) until(what string, met func() bool) {
 	}
 }
 
-func lives(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
+// lives reports whether a process is alive. The stop of a tree ends when its processes have exited, and the reaper may
+// collect them only afterwards, so a zombie does not count.
+func lives(pid int) bool {
+	_, _, isAlive := leftover.Lookup(pid)
+	return isAlive
+}
 
 // TestStopOfAGroup stops a leader that exits on SIGTERM while its child does not.
 func TestStopOfAGroup(t *testing.T) {
@@ -74,7 +80,7 @@ func TestStopOfAGroup(t *testing.T) {
 			}, "parent", "stubborn")
 			b.start()
 			pids = b.grandchildren(1)
-			if err := b.Stop(t.Context(), false); err != nil {
+			if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 				t.Fatal(err)
 			}
 			b.await(process.Stopped)
@@ -130,7 +136,7 @@ func TestStopOfSuspended(t *testing.T) {
 				t.Fatal(err)
 			}
 			b.until("it is suspended", (&osChild{pid: pid}).isSuspended)
-			if err := b.Stop(t.Context(), false); err != nil {
+			if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 				t.Fatal(err)
 			}
 			b.until("the signal is seen", func() bool { return strings.Contains(b.read("out"), "terminated\n") })
@@ -211,7 +217,7 @@ func TestRestartOfAGroup(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	if err := b.Stop(ctx, false); err != nil {
+	if err := b.Stop(ctx, intent.Command{}, false); err != nil {
 		t.Error(err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config/envfile"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -52,7 +53,7 @@ func TestCommandsAround(t *testing.T) {
 		if s.Info().PID != program.pid {
 			t.Errorf("the pid is %d", s.Info().PID)
 		}
-		if err := s.Stop(s.t.Context(), false); err != nil {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); err != nil {
 			t.Fatal(err)
 		}
 		stop := s.next("pre_stop")
@@ -170,7 +171,7 @@ func TestStopCommandForEver(t *testing.T) {
 		s.spec.StartSecs, s.spec.StopWaitSecs, s.spec.Hooks[process.StopCommand] = 0, 9_999_999_999, "quit"
 	}, func(s *stage) {
 		s.start()
-		if err := s.Stop(s.t.Context(), false); err != nil {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); err != nil {
 			t.Fatal(err)
 		}
 		quit := s.next("quit")
@@ -190,7 +191,7 @@ func TestStopCommandThatFails(t *testing.T) {
 	}, func(s *stage) {
 		s.start()
 		program := s.fake.last()
-		if err := s.Stop(s.t.Context(), false); err != nil {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); err != nil {
 			t.Fatal(err)
 		}
 		s.next("quit").exit(1)
@@ -210,8 +211,8 @@ func TestVariables(t *testing.T) {
 		}
 		return path
 	}
-	one := file("one", "\ufeff# A=comment\r\n\r\nA=1\r\nB=\"two words\"\nexport\tE=e=e\nnothing\n =x\nQ='\n")
-	two := file("two", "A='$HOME'")
+	one := file("one", "\ufeff# A=comment\r\n\r\nA=1\r\nB=\"two words\"\n\ufeffexport\tE=e=e\nnothing\n =x\nQ='\n")
+	two := file("two", "\xff\xfe"+strings.Join(strings.Split("A='$HOME'", ""), "\x00")+"\x00")
 	secret := file("secret", "swordfish \n")
 	spec := &process.Spec{
 		Name:        "p",
@@ -241,7 +242,16 @@ func TestVariables(t *testing.T) {
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], one+":6: ") {
 		t.Errorf("warnings = %q, want one about line 6 of the first file", warnings)
 	}
+	warnings = nil
+	marked := &process.Spec{Lifecycle: process.Lifecycle{
+		Secrets: []process.Secret{{Name: "KEY", Path: file("marked", "\ufeffkey\xff")}},
+	}}
+	_, secrets, err = readEnvFiles(t.Context(), marked, func(string) {}, warn)
+	if !slices.Equal(secrets, []string{"KEY=\ufeffkey\xff"}) || len(warnings) != 1 || err != nil {
+		t.Errorf("a secret with a mark: got %q, the warnings %q and %v", secrets, warnings, err)
+	}
 	for text, want := range map[string]string{
+		"\xff\xfeA":                            "bad:1: the file begins as UTF-16",
 		"\x00":                                 "zero byte",
 		strings.Repeat("x", envfile.MaxSize+1): "more than",
 	} {

@@ -2,6 +2,7 @@ package child
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"syscall"
@@ -92,6 +93,8 @@ type launch struct {
 	session *session
 	// failure is the reason why no child was spawned.
 	failure string
+	// failureKind classifies failure, or is empty.
+	failureKind process.SpawnErrKind
 
 	// execAt is the time at which the child executed the program.
 	execAt time.Time
@@ -204,7 +207,8 @@ func (l *launch) run() {
 		l.cmd.Stdin = devNull()
 	}
 	l.cmd.KillTree = l.record.Stop.KillTree
-	l.cmd.tracksTree = l.record.Stop.StopsTree && !l.cmd.KillTree
+	l.cmd.tracksTree = l.spec.TreeRule() != process.TreeStays && !l.cmd.KillTree
+	l.cmd.mayDetach = !l.record.Stop.StopsTree
 	// Without startsecs or a ready_check, the process is RUNNING at once, so Spawn must report setup errors.
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck
 	s := newSession(a, l.spec, to, l.cmd.Discard)
@@ -223,6 +227,9 @@ func (l *launch) run() {
 	if err != nil {
 		s.close()
 		l.failure = spawnErrText(l.spec.Name, err)
+		if refused, ok := errors.AsType[*SpawnError](err); ok {
+			l.failureKind = refused.Kind
+		}
 		return
 	}
 	if l.spec.HasNullStdin() {
@@ -260,7 +267,7 @@ func (a *Actor) installLaunch(l *launch) process.Event {
 	a.lastKeepalive = a.appProcesses().now()
 	if l.session == nil {
 		l.logs.close()
-		return process.ChildNotSpawned{Reason: l.failure}
+		return process.ChildNotSpawned{Reason: l.failure, Kind: l.failureKind}
 	}
 	a.logs = l.logs
 	a.session = l.session
@@ -350,8 +357,8 @@ func (l *launch) awaitDescendants() {
 	switch {
 	case hasTree && l.record.Stop.KillTree:
 		tree.killTree(l.spec.Group, l.spec.Name, onGone)
-	case isReal && l.record.Stop.StopsTree:
-		t := c.newAppTree(l.spec, l.session.pid, nil)
+	case isReal && l.spec.TreeRule() >= process.TreeEndsInStop:
+		t := c.newRunTree(l.spec, l.session.pid, nil)
 		t.gone = onGone
 		t.startKilling()
 	case !hasGroups || !l.record.Stop.KillAsGroup || !keeper.Outlived(l.session.pid, false, onGone):

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
@@ -31,7 +32,7 @@ func TestSecretThatComesLate(t *testing.T) {
 		if i := b.Info(); i.State != process.Starting || i.PID != 0 {
 			t.Fatalf("%s with pid %d waits for %q", i.State, i.PID, i.Waiting)
 		}
-		if err := b.Stop(t.Context(), false); err != nil {
+		if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 			t.Fatal(err)
 		}
 		if got := b.Info().State; got != process.Stopped {
@@ -45,7 +46,7 @@ func TestSecretThatComesLate(t *testing.T) {
 		t.Fatal(err)
 	}
 	wait.Until(t, waitTimeout, "the secret", func() bool { return b.read("out") == "swordfish\n" })
-	if err := b.Stop(t.Context(), false); err != nil {
+	if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 		t.Error(err)
 	}
 }
@@ -168,7 +169,7 @@ func TestSlowCommandsAround(t *testing.T) {
 				}
 			}
 			b.await(process.Running)
-			if err := b.Stop(ctx, false); err != nil {
+			if err := b.Stop(ctx, intent.Command{}, false); err != nil {
 				t.Fatal(err)
 			}
 			b.await(process.Stopped)
@@ -187,7 +188,7 @@ func (b *bench) startBlockedOn(file string) {
 		if strings.Contains(b.Info().Waiting, file) {
 			return true
 		}
-		if err := b.Stop(b.t.Context(), false); err != nil {
+		if err := b.Stop(b.t.Context(), intent.Command{}, false); err != nil {
 			b.t.Fatal(err)
 		}
 		b.await(process.Stopped)

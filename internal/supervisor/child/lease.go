@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
@@ -27,11 +28,14 @@ type Leases interface {
 
 	// StopJobs ends the schedules of jobs on all nodes. It blocks until a majority of nodes has recorded the
 	// stop. After an error, the stop still applies on this node and reaches the other nodes later.
-	StopJobs(context.Context, []process.Namespec) error
+	StopJobs(context.Context, intent.Command, []process.Namespec) error
 	// ResumeJobs continues the schedules of jobs on all nodes. It waits for the disk.
 	ResumeJobs([]process.Namespec)
-	// WithdrawStops is ResumeJobs for those of the jobs that were stopped on this node.
+	// WithdrawStops is ResumeJobs for the removed jobs whose stop on this node was the beginning of an update, or that
+	// no other node has.
 	WithdrawStops([]process.Namespec)
+	// Book returns the last stop or start of a job that this node knows.
+	Book(process.Namespec) intent.Book
 }
 
 // Claim is a request for the lease of a process.
@@ -108,7 +112,7 @@ func (a *Actor) ownership() process.Ownership {
 // lease.
 func (a *Actor) checkStartAllowed() error {
 	if a.machine.PID() == 0 && a.ownership().Paused {
-		return &RefusedError{Reason: process.PausedReason + ": start it on another node"}
+		return &RefusedError{Reason: a.machine.Spec().PausedReason() + ": start it on another node"}
 	}
 	if a.machine.PID() == 0 && a.ownership().Leased {
 		if reason := a.cfg.Leases.Refusal(a.machine.Spec().Namespec()); reason != "" {
@@ -183,14 +187,3 @@ func (a *Actor) leaseGuard() (*fence.Guard, []string) {
 }
 
 const leaseVariable = "SUPVISORS_LEASE_FILE="
-
-type forCluster struct{}
-
-// ForCluster marks ctx as belonging to a start or stop that the cluster requested. Such a start waits for the
-// lease instead of being refused.
-func ForCluster(ctx context.Context) context.Context {
-	return context.WithValue(ctx, forCluster{}, true)
-}
-
-// IsForCluster reports whether a context comes from ForCluster.
-func IsForCluster(ctx context.Context) bool { return ctx.Value(forCluster{}) != nil }

@@ -30,6 +30,7 @@ func (a *Actor) recoveryRecord(hook string) leftover.Child {
 		Addresses: a.machine.Addresses(),
 	}
 	c.Stop.KillTree = a.killsTree()
+	c.StopEndsTree = hook == "" && spec.TreeRule() >= process.TreeEndsInStop
 	if spec.Replica != nil {
 		c.Port = spec.Replica.Port
 	}
@@ -57,6 +58,7 @@ func CommandRecord(section, option string) *leftover.Child {
 func AdoptLeftover(c leftover.Child, spec *process.Spec, keep, restart bool) *Saved {
 	memory := process.AdoptedSnapshot(c.PID, c.Since(), c.Stop, keep && c.Ended == 0, restart)
 	memory.Addresses = c.Addresses
+	memory.OptOuts = spec.OptOuts
 	// The child has exited, but the rest of its process group still has to be stopped.
 	if c.Ended != 0 {
 		return &Saved{
@@ -72,6 +74,7 @@ func AdoptLeftover(c leftover.Child, spec *process.Spec, keep, restart bool) *Sa
 // openLeftoverPipes reopens the pipes of a child of a daemon that was killed.
 func openLeftoverPipes(c leftover.Child) SavedChild {
 	child := SavedChild{PID: c.PID, Started: c.Started, Cgroup: c.Cgroup, FDs: [3]int{-1, -1, -1}}
+	child.WatchesMemoryMax = c.WatchesMemoryMax
 	// The protocol of an event listener cannot be resumed midway, so its pipes stay closed.
 	if !c.Listener {
 		for stream := range child.FDs {

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,7 @@ func (a *Actor) openLogs(spec *process.Spec, waitFor func(string)) (all logs, er
 		l := &log{servers: to.Servers, format: to.Format, counters: &a.counters.logs[stream]}
 		all[stream] = l
 		l.counters.lost.Store(nil)
+		l.counters.setRotationError(nil)
 		add := func(t *target, waits bool) { a.addTarget(spec, stream, l, t, waits) }
 		isMarked := false
 		for _, path := range to.Files() {
@@ -100,6 +102,7 @@ func (a *Actor) openLogFile(
 		file.SetWriteFunc(disk.WriteLog)
 	}
 	file.OnRotate(func() { a.counters.logs[stream].rotations.Add(1) })
+	file.OnRotationError(a.counters.logs[stream].setRotationError)
 	file.OnRecreate(func() { a.counters.removedLog.Store(&RemovedLog{Path: path, At: time.Now()}) })
 	if to.Compress {
 		file.Compress(a.cfg.Compressor)
@@ -138,8 +141,12 @@ func LogAccess(spec *process.Spec, to *process.LogSpec, path string, log *slog.L
 
 func (a *Actor) rotate(spec *process.Spec, file *logfile.Writer, due time.Time) {
 	if err := file.Rotate(due); err != nil {
-		a.cfg.Logger.Warn("log of '"+spec.Name+"' cannot be rotated", "error", redactError(err))
+		warnOfRotation(a.cfg.Logger, spec.Name, err)
 	}
+}
+
+func warnOfRotation(log *slog.Logger, name string, err error) {
+	log.Warn("log of '"+name+"' cannot be rotated", "error", redactError(err))
 }
 
 // RotateLogs rotates the log files, even if the process is not running. It does not block. A file that several
@@ -345,6 +352,11 @@ func (l *log) files() (files []*target) {
 		}
 	}
 	return files
+}
+
+// mayBlock reports whether any target of the log is a pipe, a terminal or syslog.
+func (l *log) mayBlock() bool {
+	return slices.ContainsFunc(l.targets, func(t *target) bool { return t.async != nil })
 }
 
 // isBusy reports whether any target of the log cannot accept more output at the moment.

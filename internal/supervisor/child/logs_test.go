@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -179,7 +180,7 @@ func TestStdinOfAChildThatDoesNotRead(t *testing.T) {
 		t.Errorf("last write: %v", err)
 	}
 	// The actor must still respond.
-	if err := b.Stop(t.Context(), false); err != nil {
+	if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 		t.Error(err)
 	}
 	b.await(process.Stopped)
@@ -211,7 +212,7 @@ func TestClearAndReopen(t *testing.T) {
 	if moved, out := b.read("moved"), b.read("out"); moved != "two\n" || out != "three\n" {
 		t.Errorf("moved %q, new %q", moved, out)
 	}
-	b.Stop(t.Context(), false)
+	b.Stop(t.Context(), intent.Command{}, false)
 	b.await(process.Stopped)
 	if err := b.ClearLogs(t.Context()); err != nil || b.read("out") != "" {
 		t.Errorf("cleared while stopped: %v, %q", err, b.read("out"))
@@ -234,11 +235,32 @@ func TestFullDisk(t *testing.T) {
 	wait.Until(t, waitTimeout, "a complaint", func() bool {
 		return strings.Contains(b.logged(), "output of 'p' is lost: ")
 	})
-	b.Stop(t.Context(), false)
+	b.Stop(t.Context(), intent.Command{}, false)
 	b.await(process.Stopped)
 	if got := strings.Count(b.logged(), "is lost"); got != 1 {
 		t.Errorf("said %d times", got)
 	}
+}
+
+func TestFailedRotationLosesNoOutput(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.Spec.Stdout.MaxBytes, c.Spec.Stdout.Backups = 4, 1 }, "cat")
+	obstacle := b.spec.Stdout.File + ".1"
+	if err := os.MkdirAll(filepath.Join(obstacle, "folder"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	b.start()
+	b.WriteStdin(t.Context(), []byte("first"))
+	wait.Until(t, waitTimeout, "a warning", func() bool { return strings.Contains(b.logged(), "cannot be rotated") })
+	b.WriteStdin(t.Context(), []byte("!"))
+	wait.Until(t, waitTimeout, "the output", func() bool { return b.read("out") == "first!" })
+	if got := b.Counts().Logs[Stdout]; got.Unrotated == "" || got.Lost != "" || strings.Contains(b.logged(), "is lost") {
+		t.Errorf("got %+v and the log %q, want a failed rotation and no loss", got, b.logged())
+	}
+	if err := os.RemoveAll(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	b.WriteStdin(t.Context(), []byte("second"))
+	wait.Until(t, waitTimeout, "the end of the problem", func() bool { return b.Counts().Logs[Stdout].Unrotated == "" })
 }
 
 // A stalled log reader blocks only the child that writes to that log. The actor can still stop the child, and
@@ -289,7 +311,7 @@ func TestLogThatNobodyReads(t *testing.T) {
 
 	b.start() // This time the test does not drain the log.
 	wait.Until(t, waitTimeout, "a log that is full", full)
-	if err := b.Stop(t.Context(), false); err != nil {
+	if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 		t.Fatal(err)
 	}
 	b.await(process.Stopped)

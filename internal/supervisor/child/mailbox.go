@@ -17,6 +17,9 @@ type mailbox struct {
 		// finishCopy completes the chunk that a copier read in the previous job. The mailbox calls it before every job,
 		// and before handleIO and shutdown.
 		finishCopy()
+		// collectBatch logs the output that a copier has left in its pipe. The mailbox calls it after finishCopy, except
+		// before the job of a copier.
+		collectBatch()
 		// shutdown releases all resources after the mailbox was closed.
 		shutdown()
 		// goAsync runs the function on another goroutine without blocking.
@@ -72,7 +75,7 @@ func (m *mailbox) do(ctx context.Context, f func() error) error {
 		m.since = time.Now()
 		m.mu.Unlock()
 		defer m.release()
-		return m.run(f)
+		return m.run(ctx, f)
 	}
 	if timeout, limited := ctx.Value(busyTimeoutKey{}).(time.Duration); limited {
 		if !m.since.IsZero() {
@@ -177,7 +180,7 @@ func (m *mailbox) work() {
 				j.result <- err
 				continue
 			}
-			j.result <- m.run(j.f)
+			j.result <- m.run(j.ctx, j.f)
 		case m.hasPendingIO:
 			m.hasPendingIO = false
 			m.mu.Unlock()
@@ -194,14 +197,18 @@ func (m *mailbox) work() {
 // errPanicked is returned for a job that panicked.
 var errPanicked = errors.New("internal error, the activity log has the details")
 
-func (m *mailbox) run(f func() error) (err error) {
+func (m *mailbox) run(ctx context.Context, f func() error) (err error) {
 	defer m.owner.recoverPanic(f, func() { err = errPanicked })
 	m.owner.finishCopy()
+	if _, isCopier := ctx.(copierContext); !isCopier {
+		m.owner.collectBatch()
+	}
 	return f()
 }
 
 func (m *mailbox) runCallback(f func()) {
 	defer m.owner.recoverPanic(m, func() {})
 	m.owner.finishCopy()
+	m.owner.collectBatch()
 	f()
 }

@@ -19,6 +19,7 @@ type worker struct {
 
 func (w *worker) handleIO()                { w.done = append(w.done, "service") }
 func (w *worker) finishCopy()              {}
+func (w *worker) collectBatch()            {}
 func (w *worker) recoverPanic(any, func()) {}
 func (w *worker) shutdown()                { w.done = append(w.done, "shut") }
 

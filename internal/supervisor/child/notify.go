@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -21,6 +22,8 @@ const (
 	maxExtension = 365 * 24 * time.Hour
 	// maxStatus is how many bytes of an sd_notify STATUS= message are displayed.
 	maxStatus = 200
+	// noWatchdog is the interval that stands for WATCHDOG_USEC=0. No run lasts that long.
+	noWatchdog = 100 * maxExtension
 )
 
 // notifySocket receives the sd_notify(3) messages of a process. Any user can write to the socket, so the
@@ -167,29 +170,41 @@ func (a *Actor) handleNotification(line string) {
 		a.reportAlive(process.Watchdog)
 	case name == "WATCHDOG" && value == "trigger":
 		_ = a.reportNotAlive(process.Watchdog, "the program has reported a failure (WATCHDOG=trigger)")
-	case name == "WATCHDOG_USEC" && a.watchdog != nil:
-		if asked := parseMicroseconds(value); asked > 0 {
-			a.notify.watchdog = asked
+	case name == "WATCHDOG_USEC" && a.notify != nil && a.machine.Spec().Watchdog > 0:
+		if asked, ok := parseMicroseconds(value); ok {
+			a.notify.watchdog = cmp.Or(asked, noWatchdog)
 			a.updateWatchdog(false)
-			a.updateWatchdog(true)
+			a.updateChecks()
+			a.reportAlive(process.Watchdog) // As in systemd, the message also counts as a keepalive.
 		}
 	case name == "EXTEND_TIMEOUT_USEC":
-		if asked := parseMicroseconds(value); asked > 0 {
+		if asked, _ := parseMicroseconds(value); asked > 0 {
 			_ = a.step(process.ExtendTime{By: asked})
+			a.extendWatchdog(asked)
 		}
 	case name == "STATUS":
 		_ = a.step(process.SetStatus{Text: strings.ToValidUTF8(value[:min(len(value), maxStatus)], "\uFFFD")})
 	}
 }
 
-// parseMicroseconds parses a duration in microseconds and caps it at maxExtension. It returns 0 for invalid
-// input.
-func parseMicroseconds(value string) time.Duration {
-	n, err := strconv.ParseInt(value, 10, 64)
-	if err != nil {
-		return 0
+// extendWatchdog gives the process at least the given time for its next WATCHDOG=1.
+func (a *Actor) extendWatchdog(by time.Duration) {
+	if a.notify == nil {
+		return
 	}
-	return time.Duration(min(n, int64(maxExtension/time.Microsecond))) * time.Microsecond
+	interval := cmp.Or(a.notify.watchdog, a.machine.Spec().Watchdog)
+	if keepalive := a.appProcesses().now().Add(by - interval); keepalive.After(a.lastKeepalive) {
+		a.lastKeepalive = keepalive
+	}
+}
+
+// parseMicroseconds parses a duration in microseconds and caps it at maxExtension.
+func parseMicroseconds(value string) (_ time.Duration, ok bool) {
+	n, err := strconv.ParseUint(value, 10, 64)
+	if err != nil {
+		return 0, false
+	}
+	return time.Duration(min(n, uint64(maxExtension/time.Microsecond))) * time.Microsecond, true
 }
 
 // isTrustedSender reports whether an sd_notify message comes from the child's process group, the child's user,

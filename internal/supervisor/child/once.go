@@ -61,11 +61,15 @@ const ExtraFilePath = "/dev/fd/3"
 // maxRetainedOutput is how many bytes at the end of the output RunOnce retains for its error message.
 const maxRetainedOutput = 1024
 
+var errUnparsableCommand = errors.New("the command is empty or cannot be parsed")
+
+func timeoutError(limit time.Duration) error { return fmt.Errorf("timed out after %v", limit) }
+
 // RunOnce runs a command to its end. An error says how it failed, with the last line of its output.
 func (s *System) RunOnce(ctx context.Context, o Once) error {
 	words, err := commandLine{text: o.Line}.split(o.Shell)
 	if err != nil || len(words) == 0 {
-		return errors.New("the command is empty or cannot be parsed")
+		return errUnparsableCommand
 	}
 	if o.Dir != "" && strings.Contains(words[0], "/") && !filepath.IsAbs(words[0]) {
 		words[0] = filepath.Join(o.Dir, words[0])
@@ -76,8 +80,6 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.Limit)
 	defer cancel()
-	var end []byte
-	var lastOutput tail
 	cmd := Command{
 		Path:   path,
 		Args:   words,
@@ -94,29 +96,54 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	if err := o.completeCommand(&cmd); err != nil {
 		return err
 	}
-	output := newOutputMasker(slices.Concat(o.Secrets, secret.FindPasswords(cmd.Env)), func(data []byte) {
-		if o.Output != nil {
-			o.Output(data)
-		}
-		lastOutput.consume(Stdout, data)
-		end = append(end, data...)
-		end = slices.Delete(end, 0, max(0, len(end)-maxRetainedOutput))
-	})
+	output := newOnceOutput(slices.Concat(o.Secrets, secret.FindPasswords(cmd.Env)), o.Output)
 	if o.IsBackground {
 		err = s.runInBackground(ctx, o.Section+":"+o.Option, cmd, o.Grace, output.write)
 	} else {
 		err = runToEnd(ctx, s, cmd, o.Grace, output.write)
 	}
-	output.flush()
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("timed out after %v", o.Limit)
+		err = timeoutError(o.Limit)
 	}
-	end = bytes.TrimSpace(end)
+	return output.finish(err)
+}
+
+// onceOutput masks the output of a one-off command, and retains its end for an error.
+type onceOutput struct {
+	*outputMasker
+	end  []byte
+	last tail
+}
+
+// newOnceOutput returns an output that passes its masked data to emit, which may be nil.
+func newOnceOutput(secrets []secret.String, emit func(data []byte)) *onceOutput {
+	o := &onceOutput{}
+	o.outputMasker = newOutputMasker(secrets, func(data []byte) {
+		if emit != nil {
+			emit(data)
+		}
+		o.last.consume(Stdout, data)
+		o.end = append(o.end, data...)
+		o.end = slices.Delete(o.end, 0, max(0, len(o.end)-maxRetainedOutput))
+	})
+	return o
+}
+
+// Write implements io.Writer.
+func (o *onceOutput) Write(data []byte) (int, error) {
+	o.write(data)
+	return len(data), nil
+}
+
+// finish emits the rest of the output. It returns err, which is the result of the command, with the last lines.
+func (o *onceOutput) finish(err error) error {
+	o.flush()
+	end := bytes.TrimSpace(o.end)
 	if err == nil || len(end) == 0 {
 		return err
 	}
 	err = fmt.Errorf("%w: %s", err, bytes.ToValidUTF8(end[bytes.LastIndexByte(end, '\n')+1:], []byte("?")))
-	return &OutputError{error: err, Output: lastOutput.lines()}
+	return &OutputError{error: err, Output: o.last.lines()}
 }
 
 // completeCommand sets the user, the sandbox and the variables of cmd.

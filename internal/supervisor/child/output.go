@@ -26,6 +26,8 @@ type output struct {
 	format *logfile.Format
 	// text buffers the formatted lines of the current chunk.
 	text []byte
+	// hasEvents is true if each chunk becomes a PROCESS_LOG event.
+	hasEvents bool
 	// isHook is true for the output of a hook command, which is only logged.
 	isHook bool
 	// hookTail receives the output of a pre_start command. It is nil for other output.
@@ -44,7 +46,7 @@ type output struct {
 }
 
 func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec *process.LogSpec) *output {
-	o := &output{actor: a, session: s, stream: stream, log: to, countedSince: time.Now()}
+	o := &output{actor: a, session: s, stream: stream, log: to, hasEvents: spec.EventsEnabled, countedSince: time.Now()}
 	if o.log.format != process.FormatRaw || len(o.log.servers) > 0 {
 		o.lines = &lineSplitter{emit: o.addLine}
 	}

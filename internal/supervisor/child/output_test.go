@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -28,14 +29,14 @@ func hear() (hooks Hooks, heard func() string) {
 		lines = append(lines, fmt.Sprintf(format, args...))
 	}
 	return Hooks{
-			Raw:     func(s Stream, p []byte) { add("raw %s %q", s, p) },
-			Log:     func(s Stream, pid int, _ time.Time, p []byte) { add("log %s %d %q", s, pid, p) },
-			Capture: func(s Stream, pid int, p []byte) { add("capture %s %d %q", s, pid, p) },
-		}, func() string {
-			mu.Lock()
-			defer mu.Unlock()
-			return strings.Join(lines, "; ")
-		}
+		Raw:     func(s Stream, p []byte) { add("raw %s %q", s, p) },
+		Log:     func(s Stream, pid int, _ time.Time, p []byte) { add("log %s %d %q", s, pid, p) },
+		Capture: func(s Stream, pid int, p []byte) { add("capture %s %d %q", s, pid, p) },
+	}, func() string {
+		mu.Lock()
+		defer mu.Unlock()
+		return strings.Join(lines, "; ")
+	}
 }
 
 func TestHooks(t *testing.T) {
@@ -199,7 +200,7 @@ func TestStdinThatNobodyReads(t *testing.T) {
 			}
 		}
 		child.obeys = func(syscall.Signal) bool { return false }
-		s.Stop(s.t.Context(), false)
+		s.Stop(s.t.Context(), intent.Command{}, false)
 		if err := s.WriteStdin(s.t.Context(), half); !errors.Is(err, process.ErrNotRunning) {
 			t.Errorf("write to a stopping process: %v", err)
 		}
@@ -351,7 +352,7 @@ func TestFreeze(t *testing.T) {
 		if got := child.isClosed(); got != "[false false false]" {
 			t.Errorf("freezing closed %s", got)
 		}
-		if err := s.Stop(s.t.Context(), false); !errors.Is(err, ErrClosed) {
+		if err := s.Stop(s.t.Context(), intent.Command{}, false); !errors.Is(err, ErrClosed) {
 			t.Errorf("stop of a frozen actor: %v", err)
 		}
 		text, err := json.Marshal(frozen)

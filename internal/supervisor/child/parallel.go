@@ -197,7 +197,7 @@ func (a *Actor) handleParallelIO(resumed uint32) {
 // handleParallelExit handles the exit of a run's child. With killasgroup, a stop also waits for the process
 // group.
 func (a *Actor) handleParallelExit(run *parallelRun) {
-	if a.stopsTree(run.session) {
+	if a.stopsTree(run.session, run.pid) {
 		run.survivors = a.stopDescendants(run.session, SavedGroup{Leader: run.pid, Status: run.status})
 		return
 	}
@@ -242,7 +242,7 @@ func (a *Actor) killParallel(run *parallelRun, k process.Kill) {
 	switch {
 	case run.hasExited:
 	case run.survivors == nil:
-		if a.stopsTree(run.session) {
+		if a.stopsTree(run.session, run.pid) {
 			run.child.(*osChild).descendants = leftover.DescendantsOf(run.pid)
 		}
 		err = run.child.Kill(k.Signal, k.Group)
@@ -287,7 +287,7 @@ func (a *Actor) restoreParallel(all []SavedParallel) (err error) {
 		}
 		run.closeUnread()
 		a.parallel.add(run)
-		if rest := saved.Rest; rest != nil && a.stopsTree(run.session) {
+		if rest := saved.Rest; rest != nil && a.stopsTree(run.session, rest.Leader) {
 			run.pid = rest.Leader
 			a.mailbox.post(func() error { run.survivors = a.stopDescendants(run.session, *rest); return nil })
 		} else if rest != nil {

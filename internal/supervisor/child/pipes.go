@@ -138,6 +138,8 @@ type osChild struct {
 	polled [3]bool
 	// wide marks the enlarged pipes, and hasWideReads those of them that are read with a large buffer.
 	wide, hasWideReads [3]bool
+	// deep has the size of each wide pipe that is enlarged further for batches, and 0 for the others.
+	deep [3]int
 	// isLent marks the pipes that a copier watches. The poller does not watch them.
 	isLent [3]bool
 	// foreign is set if the process was adopted from a killed daemon and so is not a child of this one.
@@ -146,8 +148,12 @@ type osChild struct {
 	parent int
 	// cgroup is the directory of the child's own cgroup, or "".
 	cgroup string
+	// watchesMemoryMax is as in SavedChild. It never changes.
+	watchesMemoryMax bool
 	// marker identifies the child's descendants, or is "". See leftover.Mark.
 	marker string
+	// since is the earliest time at which the child can have started, in clock ticks since boot. It is 0 if unknown.
+	since uint64
 	// outputPipes is set by recordOutputPipes.
 	outputPipes [2]uint64
 	// descendants is the list that recordDescendants made before the stop.
@@ -200,10 +206,14 @@ func (c *osChild) exited(status syscall.WaitStatus, rusage syscall.Rusage) {
 func (c *osChild) resourceUsage() usage { return c.usage }
 
 // execError implements execErrorReporter.
-func (c *osChild) execError() string { return c.system.execErrors.takeMessage(c.pid) }
+func (c *osChild) execError() execFailure { return c.system.execErrors.take(c.pid) }
 
 func (c *osChild) Save() SavedChild {
+	// The next daemon would not count these pipes against maxDeep.
+	c.endDeep(Stdout)
+	c.endDeep(Stderr)
 	saved := SavedChild{PID: c.pid, FDs: c.fds, Cgroup: c.cgroup, Marker: c.marker, Descendants: c.descendants}
+	saved.WatchesMemoryMax = c.watchesMemoryMax
 	if c.foreign != nil {
 		saved.Started = c.foreign.started
 		c.foreign.close(c.system)
@@ -291,6 +301,9 @@ func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, er
 		switch {
 		case errors.Is(err, unix.EINTR):
 		case errors.Is(err, unix.EAGAIN):
+			if !c.isLent[stream] {
+				c.endDeep(stream)
+			}
 			return false, c.watch(stream, unix.EPOLLIN)
 		case err != nil:
 			return false, os.NewSyscallError("read", err)
@@ -335,6 +348,10 @@ func (c *osChild) Close(stream Stream) {
 	}
 	if c.wide[stream] {
 		c.system.widePipeCount.Add(-1)
+	}
+	if c.deep[stream] > 0 {
+		c.deep[stream] = 0
+		c.system.deepPipeCount.Add(-1)
 	}
 	c.fds[stream] = -1
 	unix.Close(fd)

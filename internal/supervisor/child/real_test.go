@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/tagtest"
 )
@@ -210,7 +211,7 @@ func TestExitStatus(t *testing.T) {
 func TestStop(t *testing.T) {
 	b := newBench(t, nil, "idle")
 	pid := b.start().PID
-	if err := b.Stop(t.Context(), false); err != nil {
+	if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 		t.Fatal(err)
 	}
 	info := b.await(process.Stopped)
@@ -223,7 +224,7 @@ func TestStop(t *testing.T) {
 	if !strings.Contains(b.logged(), "stopped: p (terminated by SIGTERM)") {
 		t.Errorf("log\n%s", b.logged())
 	}
-	if err := b.Stop(t.Context(), false); !errors.Is(err, process.ErrNotRunning) {
+	if err := b.Stop(t.Context(), intent.Command{}, false); !errors.Is(err, process.ErrNotRunning) {
 		t.Errorf("second stop: %v", err)
 	}
 }

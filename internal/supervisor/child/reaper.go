@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -182,15 +183,20 @@ func (r *reaper) kill(pid int, sig syscall.Signal, group bool) error {
 	return unix.Kill(pid, sig)
 }
 
-// isTracked reports whether pid is a child that has an exit callback.
-func (r *reaper) isTracked(pid int) bool {
+// IsTracked implements leftover.Reaper. It reports whether pid is a child that has an exit callback.
+func (r *reaper) IsTracked(pid int) bool {
+	return r.TracksAll(func() []int { return []int{pid} })
+}
+
+// TracksAll implements leftover.Reaper.
+func (r *reaper) TracksAll(list func() []int) bool {
 	// Taking the write lock waits until all forks in progress have registered their children.
 	r.forks.Lock()
 	defer r.forks.Unlock()
+	pids := list()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, ok := r.children[pid]
-	return ok
+	return !slices.ContainsFunc(pids, func(pid int) bool { return r.children[pid] == nil })
 }
 
 // outlived reports whether the process group of a reaped leader still contains children of the daemon. If so,

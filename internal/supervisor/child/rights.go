@@ -13,15 +13,19 @@ import (
 func (s *Shared) LendRights(o Once, spec process.Spec) (_ Once, release func()) {
 	// The name selects the private /tmp, so no other process may have it.
 	spec.Name = "once-" + strings.ToLower(rand.Text()[:10])
-	// The command may run before anything has created these paths.
-	spec.Protection.Writable = optionalPaths(spec.Protection.Writable)
-	spec.Protection.Readable = optionalPaths(spec.Protection.Readable)
+	makePathsOptional(&spec.Protection)
 	if spec.UID >= 0 {
 		o.User = strconv.Itoa(spec.UID)
 	}
 	o.isProtected = spec.Protection.Protect
 	o.sandbox = s.Sandbox.Begin(&spec, false)
 	return o, o.sandbox.End
+}
+
+// makePathsOptional adapts a program's sandbox to a command that may run before anything has created its paths.
+func makePathsOptional(p *process.Protection) {
+	p.Writable = optionalPaths(p.Writable)
+	p.Readable = optionalPaths(p.Readable)
 }
 
 func optionalPaths(paths []string) (optional []string) {

@@ -1,10 +1,6 @@
 package child
 
 import (
-	"path/filepath"
-	"slices"
-	"strings"
-
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -45,11 +41,4 @@ func (a *Actor) endIdleRun() {
 		(a.machine.State() != process.Starting || a.spawned) && !a.hasHooks() {
 		a.endRun()
 	}
-}
-
-// isDaemonSocket reports whether a unix:// URL names a socket that the daemon opens for the process. The file of such a
-// socket is never in a private /tmp.
-func isDaemonSocket(spec *process.Spec, url string) bool {
-	url = "unix://" + filepath.Clean(strings.TrimPrefix(url, "unix://"))
-	return spec.FastCGI == url || slices.ContainsFunc(spec.Sockets, func(s process.Socket) bool { return s.URL == url })
 }

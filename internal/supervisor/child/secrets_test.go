@@ -1,6 +1,8 @@
 package child
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"strings"
 	"syscall"
@@ -16,10 +18,60 @@ func TestOperatorSecretsStayWithAppUser(t *testing.T) {
 		isFromAdmin, isRefused bool
 	}{{uid: 33}, {uid: 0, isFromAdmin: true}, {uid: 0, isRefused: true}} {
 		cfg := Shared{AppSecrets: func(string) []AppSecret { return []AppSecret{{IsFromAdmin: tt.isFromAdmin}} }}
-		secrets, err := cfg.appSecrets(&process.Spec{UID: tt.uid, App: process.App{Name: "shop", UID: 33}})
+		secrets, err := cfg.appSecrets(t.Context(), &process.Spec{UID: tt.uid, App: process.App{Name: "shop", UID: 33}}, false)
 		if (err != nil) != tt.isRefused || (secrets == nil) != tt.isRefused {
 			t.Errorf("%+v: got %v, %v", tt, secrets, err)
 		}
+	}
+}
+
+func TestGroupOfSetGetsSecretsOfAdmins(t *testing.T) {
+	stored := map[string][]AppSecret{
+		"pipe":   {{Name: "KEY", IsFromAdmin: true}},
+		"own":    {{Name: "KEY", IsFromAdmin: true}},
+		"future": {{Name: "KEY", IsFromAdmin: true}},
+		"former": {{Name: "LD_PRELOAD"}},
+	}
+	shared := Shared{
+		AppSecrets: func(name string) []AppSecret { return stored[name] },
+		IsInSet:    func(group string) bool { return group == "pipe" || group == "former" },
+	}
+	for _, tt := range []struct {
+		group                           string
+		isInSet, getsSecrets, isRefused bool
+	}{
+		{group: "pipe", getsSecrets: true},
+		{group: "own"},
+		{group: "future", isInSet: true, getsSecrets: true},
+		{group: "former", isRefused: true},
+	} {
+		secrets, err := shared.appSecrets(t.Context(), &process.Spec{Group: tt.group}, tt.isInSet)
+		if (err != nil) != tt.isRefused || (secrets != nil) != tt.getsSecrets {
+			t.Errorf("%+v: got %v, %v", tt, secrets, err)
+		}
+	}
+}
+
+func TestOnlyCommandWithSecretsAwaitsThem(t *testing.T) {
+	var stored []AppSecret
+	shared := Shared{
+		AppSecrets: func(string) []AppSecret { return stored },
+		AwaitSecrets: func(ctx context.Context) error {
+			stored = []AppSecret{{Name: "KEY", IsFromAdmin: true}}
+			return ctx.Err()
+		},
+	}
+	spec := &process.Spec{Group: "pipe"}
+	if secrets, err := shared.appSecrets(t.Context(), spec, true); err != nil || len(secrets) != 1 {
+		t.Errorf("got %v, %v; want the secret that has arrived during the wait", secrets, err)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := shared.appSecrets(ended, spec, true); !errors.Is(err, context.Canceled) {
+		t.Errorf("after an interrupted wait: got %v, want %v", err, context.Canceled)
+	}
+	if _, err := shared.appSecrets(ended, spec, false); err != nil {
+		t.Errorf("a group of the node's own files has waited: %v", err)
 	}
 }
 

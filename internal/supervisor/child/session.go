@@ -13,7 +13,7 @@ import (
 // grandchild keeps writing.
 const (
 	turnBudget  = 1 << 20
-	drainBudget = 2 << 20
+	drainBudget = 2 * deepSize
 )
 
 // session represents one child from its spawn until its last pipe is closed, and is the child's Sink. A session
@@ -157,15 +157,15 @@ func (s *session) read(stream Stream, budget int) (more bool) {
 	return more
 }
 
-// execErrorReporter is implemented by a Child that knows why it failed to execute its program. The result is ""
-// if the exec succeeded or the reason is unknown.
-type execErrorReporter interface{ execError() string }
+// execErrorReporter is implemented by a Child that knows why it failed to execute its program. The result is
+// zero if the exec succeeded or the reason is unknown.
+type execErrorReporter interface{ execError() execFailure }
 
 // finish cleans up after the child's exit: it closes stdin, reads the remaining output and releases the
 // sockets. If the child failed to execute its program, finish returns the reason.
 func (s *session) finish() (reason string) {
 	if c, ok := s.child.(execErrorReporter); ok && s.status.ExitStatus() == exitNotSpawned {
-		reason = c.execError()
+		reason = c.execError().text
 		if reason != "" {
 			s.actor.cfg.Logger.Info("spawnerr: " + reason)
 		}

@@ -34,8 +34,10 @@ type Command struct {
 	Args []string
 	// Env is the complete environment.
 	Env []string
-	// appSecrets holds the values in Env that are secrets of an app.
+	// appSecrets holds the values in Env that are secrets of an app or of a set's group.
 	appSecrets []secret.String
+	// isInSet is AttachedCommand.IsInSet.
+	isInSet bool
 
 	// Dir is the working directory. "" means the daemon's directory.
 	Dir string
@@ -63,10 +65,14 @@ type Command struct {
 	freePort int
 	// tracksTree makes Spawn call trackTree.
 	tracksTree bool
+	// mayDetach is true if descendants may outlive the child, so that a cgroup would mix those of several runs.
+	mayDetach bool
 	// marker is the argument for leftover.Mark, or "".
 	marker string
 	// cgroup is the directory of the cgroup that Spawn created.
 	cgroup string
+	// watchesMemoryMax is set by Spawn if no cgroup enforces memory_max.
+	watchesMemoryMax bool
 	// startsInCgroup makes Spawn try to create the child in its cgroup, which is faster than joining it.
 	startsInCgroup bool
 	// background is nil for a command with the normal priority.
@@ -152,6 +158,9 @@ type SavedChild struct {
 	Started uint64 `json:"started,omitempty"`
 	// Cgroup is the directory of the child's own cgroup, or "".
 	Cgroup string `json:"cgroup,omitempty"`
+	// WatchesMemoryMax is true if the child was started without a cgroup for its memory_max, which therefore acts as
+	// memory_restart.
+	WatchesMemoryMax bool `json:"watches_memory_max,omitempty"`
 	// Marker is the marker that the child's descendants have inherited, or "".
 	Marker string `json:"marker,omitempty"`
 	// Descendants lists the descendants that the child had when it was asked to stop.

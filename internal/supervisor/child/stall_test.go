@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -88,7 +89,7 @@ func TestCalledOffStartReleasesGroup(t *testing.T) {
 		cfg.Spawner = groups
 	}, func(s *stage) {
 		s.start()
-		if err := s.Stop(t.Context(), false); err != nil {
+		if err := s.Stop(t.Context(), intent.Command{}, false); err != nil {
 			t.Error(err)
 		}
 		s.sleep(time.Minute)

@@ -284,6 +284,7 @@ func (a *Actor) sendSignal(sig syscall.Signal, group bool) error {
 
 func (a *Actor) info() process.Info {
 	info := withLogs(a.machine.Info(), a.machine.Spec())
+	info.WatchesMemoryMax = a.watchesMemoryMax()
 	if a.launching != nil {
 		info.Waiting = *a.launching.file.Load()
 	}

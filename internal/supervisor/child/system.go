@@ -27,6 +27,8 @@ type System struct {
 	buffers sync.Pool
 	// widePipeCount is the number of pipes that are currently enlarged.
 	widePipeCount atomic.Int32
+	// deepPipeCount is the number of pipes that are currently enlarged for batches.
+	deepPipeCount atomic.Int32
 	// lentPipeCount is the number of pipes that copiers hold.
 	lentPipeCount atomic.Int32
 	workers       workers
@@ -171,6 +173,8 @@ func (s *System) spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	defer p.closeChild()
 	c := &osChild{system: s, sink: sink, fds: p.parent, parent: os.Getpid(), cgroup: cmd.cgroup}
+	c.since = leftover.TicksSinceBoot()
+	c.watchesMemoryMax = cmd.watchesMemoryMax
 	if cmd.tracksTree {
 		c.marker = cmd.marker
 		c.recordOutputPipes()
@@ -211,6 +215,7 @@ func (s *System) spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 		cmd.Record.Held = cmd.socketInodes()
 		cmd.Record.Marker = cmd.marker
 		cmd.Record.Cgroup = cmd.cgroup
+		cmd.Record.WatchesMemoryMax = cmd.watchesMemoryMax
 	}
 	for image := range newShim(cmd).execAttempts(cmd, files) {
 		// Without a freezer, a pause uses SIGSTOP. If the daemon then dies, the kernel sends SIGHUP to the stopped
@@ -229,7 +234,7 @@ func (s *System) spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	}
 	if setup != nil && setup.awaitFailure() {
 		c.closeAll()
-		return nil, &SpawnError{Text: s.execErrors.takeMessage(c.pid)}
+		return nil, &SpawnError{Text: s.execErrors.take(c.pid).text}
 	}
 	return c, nil
 }
@@ -315,7 +320,11 @@ func (s *System) Go(f func()) { s.workers.do(f) }
 func (s *System) Adopt(saved SavedChild, sink Sink) (Child, error) {
 	c := &osChild{system: s, sink: sink, pid: saved.PID, fds: saved.FDs, parent: os.Getpid(), cgroup: saved.Cgroup}
 	c.marker = cmp.Or(saved.Marker, leftover.Marker(saved.PID))
+	if p, _, isAlive := leftover.Lookup(saved.PID); isAlive {
+		c.since = p.Started
+	}
 	c.descendants = saved.Descendants
+	c.watchesMemoryMax = saved.WatchesMemoryMax
 	c.recordOutputPipes()
 	for stream, fd := range c.fds {
 		if fd < 0 {

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
@@ -225,7 +226,7 @@ func TestDescriptorsAreGivenBack(t *testing.T) {
 		if got := count() - before; got != 5 { // The child needs three pipes and two logs.
 			t.Errorf("%d descriptors for a child", got)
 		}
-		b.Stop(t.Context(), false)
+		b.Stop(t.Context(), intent.Command{}, false)
 		b.await(process.Stopped)
 		wait.Until(t, waitTimeout, "the descriptors", func() bool { return count() == before })
 	}
@@ -277,7 +278,7 @@ func TestGroupSignals(t *testing.T) {
 			_, err := fmt.Sscan(told, &pid)
 			return err == nil
 		})
-		b.Stop(t.Context(), false)
+		b.Stop(t.Context(), intent.Command{}, false)
 		b.await(process.Stopped)
 		if tt.lives {
 			if err := syscall.Kill(pid, 0); err != nil {
@@ -336,7 +337,7 @@ func TestSocketAsStdin(t *testing.T) {
 		if err := b.WriteStdin(t.Context(), []byte("x")); !errors.Is(err, ErrNoStdin) {
 			t.Errorf("write: %v", err)
 		}
-		b.Stop(t.Context(), false)
+		b.Stop(t.Context(), intent.Command{}, false)
 		b.await(process.Stopped)
 	}
 }

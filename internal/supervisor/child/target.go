@@ -32,8 +32,10 @@ type target struct {
 	name   string // name is the name of the process.
 	logger *slog.Logger
 	// failing is true if the last write failed. It ensures that a series of failures is logged only once.
-	failing  atomic.Bool
-	counters *traffic
+	failing atomic.Bool
+	// isUnrotated does the same for failed rotations.
+	isUnrotated atomic.Bool
+	counters    *traffic
 }
 
 // selectText returns the raw or the formatted text of a chunk, whichever the target writes.
@@ -120,6 +122,15 @@ func (t *target) writeFile(data []byte, pid int) {
 
 // report counts and logs the result of a write.
 func (t *target) report(err error) {
+	if rotation, ok := errors.AsType[*logfile.RotationError](err); ok {
+		t.counters.failures.Add(1)
+		if !t.isUnrotated.Swap(true) {
+			warnOfRotation(t.logger, t.name, rotation)
+		}
+		err = nil // The output is in the old file.
+	} else if t.isUnrotated.Load() && t.counters.unrotated.Load() == nil {
+		t.isUnrotated.Store(false)
+	}
 	if err != nil {
 		t.counters.failures.Add(1)
 		reason := redactError(err).Error()

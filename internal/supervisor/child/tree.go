@@ -61,7 +61,7 @@ func (a *Actor) killTreeAndReportExit(status syscall.WaitStatus) {
 
 // recordDescendants lists the descendants of the child just before it is stopped, if they must end with it.
 func (a *Actor) recordDescendants() {
-	if c, ok := a.session.child.(treeKiller); ok && (a.killsTree() || a.stopsTree(a.session)) {
+	if c, ok := a.session.child.(treeKiller); ok && (a.killsTree() || a.stopsTree(a.session, a.machine.PID())) {
 		c.recordDescendants()
 	}
 }
@@ -151,7 +151,7 @@ func (t *tree) kill(killed []leftover.Process) {
 func (t *tree) findRemaining(known ...leftover.Process) []leftover.Process {
 	kin := t.kin
 	kin.Seen = slices.Concat(kin.Seen, known)
-	all := kin.Descendants(t.system.reaper.isTracked)
+	all := kin.Descendants(t.system.reaper)
 	for _, p := range listCgroup(t.cgroup) {
 		if !slices.Contains(all, p) {
 			all = append(all, p)
@@ -185,12 +185,13 @@ func (s *System) makeCgroup(cmd *Command) (err error) {
 		return nil
 	}
 	limits, unenforced := s.cgroups.SplitLimits(cmd.Cgroup)
+	cmd.watchesMemoryMax = limits.MemoryMax != cmd.Cgroup.MemoryMax
 	var reasons []string
 	for _, u := range unenforced {
 		reasons = append(reasons, strings.Join(u.Options, " and ")+": "+u.Reason.Error())
 	}
 	if len(reasons) > 0 {
-		s.warnOfLimits(strings.Join(reasons, "; and without "))
+		s.warnOfLimits(strings.Join(reasons, "; and none for "))
 	}
 	if limits == (process.Cgroup{}) && !cmd.KillTree {
 		return nil
@@ -198,7 +199,8 @@ func (s *System) makeCgroup(cmd *Command) (err error) {
 	var reason *cgroup.Unavailable
 	cmd.cgroup, err = s.cgroups.Make(cmd.Owner, limits)
 	if errors.As(err, &reason) && limits != (process.Cgroup{}) {
-		s.warnOfLimits("memory_max, memory_high, cpu_max and pids_max, which need a cgroup: " + reason.Error())
+		cmd.watchesMemoryMax = cmd.Cgroup.MemoryMax > 0
+		s.warnOfLimits("memory_max, memory_high, cpu_max and pids_max: " + reason.Error())
 		if cmd.KillTree {
 			cmd.cgroup, err = s.cgroups.Make(cmd.Owner, process.Cgroup{})
 		}
@@ -212,13 +214,22 @@ func (s *System) makeCgroup(cmd *Command) (err error) {
 // warnOfLimits logs only the first warning about unenforced limits. The doctor command reports them for every
 // program.
 func (s *System) warnOfLimits(text string) {
-	s.limitWarning.Do(func() { s.reaper.logger.Warn("programs run without " + text) })
+	s.limitWarning.Do(func() { s.reaper.logger.Warn("programs have no cgroup for " + text) })
 }
 
-// trackTree makes the descendants of a command recognizable, by a cgroup and by a marker. Each is omitted if the
-// system refuses it, because most descendants can be found without them.
+// watchesMemoryMax returns process.Info.WatchesMemoryMax. A job with parallel runs cannot have memory_restart.
+func (a *Actor) watchesMemoryMax() bool {
+	if a.session == nil || a.machine.Spec().Overlap == process.OverlapAllow {
+		return false
+	}
+	c, isReal := a.session.child.(*osChild)
+	return isReal && c.watchesMemoryMax
+}
+
+// trackTree makes the descendants of a command recognizable by a marker and, if none may outlive it, by a cgroup. Each
+// is omitted if the system refuses it, because most descendants can be found without them.
 func (s *System) trackTree(ctx context.Context, cmd *Command) {
-	if cmd.cgroup == "" && cmd.Owner != "" {
+	if cmd.cgroup == "" && cmd.Owner != "" && !cmd.mayDetach {
 		if dir, err := s.cgroups.Make(cmd.Owner, process.Cgroup{}); err == nil {
 			cmd.cgroup = dir
 			cmd.startsInCgroup = CheckFeature(ctx, s, Clone3) == nil

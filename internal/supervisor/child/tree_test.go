@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
@@ -95,7 +96,7 @@ func TestKillTree(t *testing.T) {
 				b, pid := flight(t, c.spawner, c.how, func(s *process.Spec) {
 					s.KillAsGroup, s.StopWaitSecs = killAsGroup, 1
 				})
-				if err := b.Stop(t.Context(), false); err != nil {
+				if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 					t.Fatal(err)
 				}
 				b.await(process.Stopped)
@@ -130,7 +131,7 @@ func TestKillTreeByParent(t *testing.T) {
 		b, pid := flight(t, apart{realSystem()}, "setsid env -i %s &", func(s *process.Spec) {
 			s.Hooks[process.StopCommand], s.HookTimeout = command, time.Minute
 		})
-		if err := b.Stop(t.Context(), false); err != nil {
+		if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 			t.Fatal(err)
 		}
 		b.await(process.Stopped)
@@ -145,7 +146,7 @@ func TestKillTreeOfOthers(t *testing.T) {
 	_, other := flight(t, apart{realSystem()}, "setsid", func(s *process.Spec) { s.Name = "q" })
 	_, same := flight(t, apart{realSystem()}, "setsid", func(s *process.Spec) { s.Group = "h" })
 	b, _ := flight(t, apart{realSystem()}, "setsid", nil)
-	if err := b.Stop(t.Context(), false); err != nil {
+	if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 		t.Fatal(err)
 	}
 	b.await(process.Stopped)
@@ -158,7 +159,7 @@ func TestKillTreeOfOthers(t *testing.T) {
 func TestUpgradeAmidKillTree(t *testing.T) {
 	b, pid := flight(t, held{realSystem()}, "setsid", nil)
 	leader := b.Info().PID
-	if err := b.Stop(t.Context(), false); err != nil {
+	if err := b.Stop(t.Context(), intent.Command{}, false); err != nil {
 		t.Fatal(err)
 	}
 	b.until("the leader has gone", func() bool { return !runs(leader) })

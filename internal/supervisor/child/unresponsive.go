@@ -18,12 +18,12 @@ func (a *Actor) StopDirectly(ctx context.Context) error {
 	var stops sync.WaitGroup
 	if runs := a.parallel.snapshot.Load(); runs != nil {
 		for _, run := range *runs {
-			stops.Go(func() { _ = run.stopDirectly(ctx, a.cfg.Spec) }) // The only possible error is ctx.Err().
+			stops.Go(func() { _ = run.stopDirectly(ctx, a.Spec()) }) // The only possible error is ctx.Err().
 		}
 	}
 	defer stops.Wait()
 	if s := a.sharedSession.Load(); s != nil {
-		return s.stopDirectly(ctx, a.cfg.Spec)
+		return s.stopDirectly(ctx, a.Spec())
 	}
 	return nil
 }
@@ -49,15 +49,15 @@ func (s *session) stopDirectly(ctx context.Context, spec *process.Spec) error {
 	}
 }
 
-// stopTreeDirectly stops the descendants of an app's exited child, and kills them when grace ends.
+// stopTreeDirectly stops the descendants of an exited child, and kills them when grace ends.
 func (s *session) stopTreeDirectly(ctx, grace context.Context, spec *process.Spec) error {
 	c, isReal := s.child.(*osChild)
-	if !isReal || !spec.AppDefaults.StopsTree {
+	if !isReal || spec.TreeRule() < process.TreeEndsInStop {
 		return nil
 	}
 	stop := &treeStop{
 		plan: process.TreeStop{Signal: spec.StopSignal, SkipsGroup: spec.StopAsGroup},
-		tree: c.newAppTree(spec, c.pid, nil),
+		tree: c.newRunTree(spec, c.pid, nil),
 	}
 	stop.start(func() {})
 	context.AfterFunc(grace, stop.kill)

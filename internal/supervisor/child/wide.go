@@ -1,7 +1,6 @@
 package child
 
 import (
-	"slices"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -37,8 +36,8 @@ type widener interface {
 // takesWideReads reports whether a stream goes only to large regular files. Events and asynchronous writers
 // keep chunks in memory, so their chunks must stay small.
 func takesWideReads(to *log, spec *process.LogSpec) bool {
-	queued := slices.ContainsFunc(to.targets, func(t *target) bool { return t.async != nil })
-	return !queued && len(to.servers) == 0 && !spec.EventsEnabled && (spec.MaxBytes == 0 || spec.MaxBytes >= minWideLog)
+	return !to.mayBlock() && len(to.servers) == 0 && !spec.EventsEnabled &&
+		(spec.MaxBytes == 0 || spec.MaxBytes >= minWideLog)
 }
 
 // countRead records a read of size bytes, and enlarges the pipe or the read buffer once its threshold is reached.
@@ -84,10 +83,19 @@ func (c *osChild) widenAtStart(stream Stream) {
 }
 
 // growPipe reports whether a pipe holds wideSize afterwards. A program may have made its own pipe larger than that.
-func growPipe(fd int) bool {
+func growPipe(fd int) bool { return pipeSize(fd) >= wideSize || resizePipe(fd, wideSize) }
+
+// pipeSize returns the capacity of a pipe in bytes, or -1 if it is unknown.
+func pipeSize(fd int) int {
 	size, err := unix.FcntlInt(uintptr(fd), unix.F_GETPIPE_SZ, 0)
-	if err == nil && size < wideSize {
-		_, err = unix.FcntlInt(uintptr(fd), unix.F_SETPIPE_SZ, wideSize)
+	if err != nil {
+		return -1
 	}
+	return size
+}
+
+// resizePipe sets the capacity of a pipe, and reports whether the kernel has agreed.
+func resizePipe(fd, size int) bool {
+	_, err := unix.FcntlInt(uintptr(fd), unix.F_SETPIPE_SZ, size)
 	return err == nil
 }

@@ -91,7 +91,8 @@ func (f Folder) HasEnded(token int64) bool {
 type Guard struct {
 	Folder Folder `json:"folder"`
 	Token  int64  `json:"token"`
-	// Group is always true. It exists because the watchdogs of earlier releases read it.
+	// Group is always true. A watchdog outlives upgrades in place, and one that an early release has started kills the
+	// process group only if Group is set.
 	Group bool `json:"group,omitempty"`
 	// Cgroup, if not empty, is a cgroup whose members are all killed.
 	Cgroup    string            `json:"cgroup,omitempty"`

@@ -8,4 +8,5 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[Guard](t, "guard")
+	formattest.Check[Failover](t, "failover")
 }

@@ -24,11 +24,16 @@ func Watchdog(args []string, stderr io.Writer) int {
 		fmt.Fprintln(stderr, WatchdogCommand, "is not a command for users")
 		return 2
 	}
+	protectSelf()
+	return watch(Folder(args[2]), syscall.Stdin)
+}
+
+// protectSelf keeps a watchdog alive through what may end the daemon.
+func protectSelf() {
 	// Ignore the signals that are meant for the daemon.
 	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTSTP)
 	// Ask the OOM killer to spare the watchdog. This succeeds only for root.
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0)
-	return watch(Folder(args[2]), syscall.Stdin)
 }
 
 // minSleep is the remaining time below which the watchdog sleeps until the deadline without checking again.

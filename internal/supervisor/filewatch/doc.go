@@ -1,3 +1,4 @@
-// Package filewatch reports changes to files that match glob patterns. It uses inotify and does not poll, so it is
-// idle while nothing changes. Start reading at Watcher.Watch.
+// Package filewatch reports changes to files that match glob patterns, once the writes have ended. It uses inotify, so
+// it is idle while nothing changes, and polls only the files that inotify cannot watch. Start reading at
+// Watcher.NewTask.
 package filewatch

@@ -1,7 +1,6 @@
 package filewatch
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,15 +12,10 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
 )
-
-// debounceDelay is how long changes are collected before they are reported. Editors, package managers and copy
-// tools touch a file more than once.
-const debounceDelay = time.Second
 
 // maxLinks is the maximum number of symbolic links to follow in a path, as in Linux.
 const maxLinks = 40
@@ -46,8 +40,10 @@ var errUnresponsive = errors.New("its disk does not respond")
 type Watcher struct {
 	log *slog.Logger
 	// isManual disables inotify, so that changes are known only through Changed.
-	isManual  bool
-	scanSlots chan struct{}
+	isManual bool
+	// newNotifier creates the inotify instance.
+	newNotifier func() (*fsnotify.Watcher, error)
+	scanSlots   chan struct{}
 	// stalledScans counts the file system accesses that have timed out and are still running.
 	stalledScans atomic.Int32
 	closed       atomic.Bool
@@ -55,7 +51,7 @@ type Watcher struct {
 	// mu guards the fields below. It may be held while inotify adds a directory that has just responded, so
 	// calls that must not block lock it only in a separate goroutine.
 	mu sync.Mutex
-	// notify is nil before the first task, after Close, and in a manual Watcher.
+	// notify is nil until a task has created it, after Close, and in a manual Watcher.
 	notify *fsnotify.Watcher
 	// tasks maps each watched directory or link to the tasks that depend on it.
 	tasks map[string]map[*Task]struct{}
@@ -70,11 +66,12 @@ type Watcher struct {
 // New returns a Watcher. The caller must close it.
 func New(log *slog.Logger) *Watcher {
 	return &Watcher{
-		log:       log,
-		scanSlots: make(chan struct{}, maxScans),
-		tasks:     map[string]map[*Task]struct{}{},
-		watched:   map[string]int{},
-		held:      map[string]int{},
+		log:         log,
+		newNotifier: fsnotify.NewWatcher,
+		scanSlots:   make(chan struct{}, maxScans),
+		tasks:       map[string]map[*Task]struct{}{},
+		watched:     map[string]int{},
+		held:        map[string]int{},
 	}
 }
 
@@ -123,8 +120,8 @@ type Task struct {
 	changed  func(path string)
 	// known is the result of the last scan. It is nil before the first scan.
 	known atomic.Pointer[Files]
-	// reachedLimit holds the Limit that has prevented a watch in the last attempt, or an empty one.
-	reachedLimit atomic.Value
+	// isPolled is true if inotify has refused to watch a directory of the task in the last attempt.
+	isPolled atomic.Bool
 	// paths is guarded by Watcher.mu.
 	paths watchSet
 
@@ -134,10 +131,13 @@ type Task struct {
 	isScanning bool
 	// needsRescan is set if a change arrives during a scan.
 	needsRescan bool
-	// isUrgent is set if that further scan must not wait for debounceDelay.
+	// isUrgent is set from a call of Flush until the next scan begins.
 	isUrgent bool
-	// timer is the debounce timer. It is nil unless a scan is scheduled.
+	// timer is nil unless a scan is scheduled.
 	timer *time.Timer
+	// lastScan is when the latest scan ended.
+	lastScan  time.Time
+	unsettled unsettledChange
 	// pauses counts the active calls of Pause.
 	pauses int
 	// resumes counts the pauses that have ended.
@@ -157,74 +157,53 @@ func (p watchSet) dirsToWatch(path string) []string {
 	return []string{filepath.Dir(path)}
 }
 
-// Files holds the state of a task's files by path. It can be saved as JSON for WatchSince.
-type Files map[string]State
-
-// State is the metadata that reveals a change to a file without reading it. Links are followed. A directory has
-// only Device and Inode, so it changes when it is replaced, but not when its content changes.
-type State struct {
-	Size   int64  `json:"size"`
-	At     int64  `json:"at"` // modification time in Unix nanoseconds
-	Device uint64 `json:"device"`
-	Inode  uint64 `json:"inode"`
-}
-
-func (s State) isFolder() bool { return s.At == 0 && s.Size == 0 }
-
-// Watch calls changed with the path of a file that was written, replaced or created, within about a second.
-// Changes within one second are reported once. The callback may run in any goroutine, and must not block or
-// call the Watcher.
+// NewTask returns a task that calls changed with the path of a file that was written, replaced or created, or deleted
+// from a watched folder. The call comes about a second after the last write, and covers all changes so far. It may run
+// in any goroutine, must not block, and may call only Task.Known, which still returns the state before the change.
 //
-// An error names a directory that cannot be watched yet or whose disk is unresponsive. The task is valid even
-// then: it watches the other directories, and adds that directory when it appears.
-func (w *Watcher) Watch(patterns []string, changed func(path string)) (*Task, error) {
-	return w.WatchSince(nil, patterns, changed)
-}
-
-// WatchSince is like Watch, but also reports changes relative to known, the state from an earlier task. If
-// known is nil, the current state is the baseline.
-func (w *Watcher) WatchSince(known Files, patterns []string, changed func(path string)) (*Task, error) {
+// known is the state from an earlier task. If it is nil, the state at the call of Start is the baseline.
+func (w *Watcher) NewTask(known Files, patterns []string, changed func(path string)) *Task {
 	t := &Task{watcher: w, patterns: patterns, changed: changed, isScanning: true}
 	if known != nil {
 		t.known.Store(&known)
 	}
+	return t
+}
+
+// Start begins to watch the files. An error names a directory that is missing or whose disk is unresponsive. The task
+// works even then: it watches the other directories, and adds that directory when it appears.
+func (t *Task) Start() error {
 	var err error
-	if !w.runWithTimeout(func() { err = t.start() }) {
-		return t, fmt.Errorf("watch %s: %w", strings.Join(patterns, ", "), errUnresponsive)
+	if !t.watcher.runWithTimeout(func() { err = t.start() }) {
+		return fmt.Errorf("watch %s: %w", strings.Join(t.patterns, ", "), errUnresponsive)
 	}
-	return t, err
+	return err
 }
 
 // start performs the first scan. It reports no change itself, but schedules a scan if files differ from the
 // baseline.
 func (t *Task) start() error {
-	if err := t.watcher.startNotifier(); err != nil {
-		t.reachedLimit.Store(findLimit(err))
-		return err
-	}
 	missing := t.updateWatches()
 	now := t.scan()
+	t.known.CompareAndSwap(nil, &now)
+	changes := t.findChanges(now)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	known := now
-	if before := t.Known(); before != nil {
-		known = withFolders(before, now)
+	if len(changes) > 0 {
+		t.unsettled.observe(now, false, time.Now())
 	}
-	t.known.Store(&known)
-	t.finishScan(t.firstChange(now) != "")
+	t.finishScan(len(changes) > 0)
 	return missing
 }
 
-// startNotifier creates the inotify instance on first use.
+// startNotifier creates the inotify instance, unless it exists. The caller must hold w.mu.
 func (w *Watcher) startNotifier() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	if w.notify != nil || w.isManual || w.closed.Load() {
 		return nil
 	}
-	notify, err := fsnotify.NewWatcher()
+	notify, err := w.newNotifier()
 	if err != nil {
-		return fmt.Errorf("watch files: %w", err)
+		return err
 	}
 	w.notify = notify
 	w.work.Go(func() { w.handleEvents(notify.Events) })
@@ -233,7 +212,8 @@ func (w *Watcher) startNotifier() error {
 }
 
 // updateWatches watches the directories that currently contain the task's files. They change when a directory
-// is replaced or a link gets a new target.
+// is replaced or a link gets a new target. If inotify refuses, as at the user's limit of instances or watches, the task
+// polls its files until a later call succeeds.
 func (t *Task) updateWatches() (missing error) {
 	found, missing := t.findWatchSet()
 	w := t.watcher
@@ -244,7 +224,7 @@ func (t *Task) updateWatches() (missing error) {
 	}
 	before := t.paths
 	t.paths = found
-	var limit Limit
+	refusal := w.startNotifier()
 	for path := range t.paths {
 		if w.tasks[path] == nil {
 			w.tasks[path] = map[*Task]struct{}{}
@@ -256,14 +236,21 @@ func (t *Task) updateWatches() (missing error) {
 				continue
 			}
 			err := w.notify.Add(folder)
-			limit = cmp.Or(limit, findLimit(err))
-			// Errors for the parent directory are not returned, because the daemon may lack permission to read it.
-			if err != nil && folder == path && missing == nil {
-				missing = fmt.Errorf("watch %s: %w", folder, err)
+			isParent := folder != path
+			switch {
+			case err == nil:
+			case isParent && errors.Is(err, fs.ErrPermission): // The directory itself is watched.
+			case !isParent && errors.Is(err, fs.ErrNotExist): // Its parent reports when it appears.
+			default:
+				refusal = err
 			}
 		}
 	}
-	t.reachedLimit.Store(limit)
+	wasPolled := t.isPolled.Swap(refusal != nil)
+	if refusal != nil && !wasPolled {
+		w.log.Info("inotify cannot watch the files, so they are checked every second",
+			"files", strings.Join(t.patterns, ", "), "error", refusal)
+	}
 	t.releaseWatches(before)
 	return missing
 }
@@ -348,43 +335,6 @@ func (p watchSet) resolve(path string) string {
 	return real
 }
 
-// scan returns the regular files that match the patterns. It also returns directories that a pattern names
-// without a wildcard in its last element, such as a link to the current release.
-func (t *Task) scan() Files {
-	files := Files{}
-	for _, pattern := range t.patterns {
-		found, _ := filepath.Glob(pattern)
-		for _, path := range found {
-			info, err := os.Stat(path)
-			if err != nil {
-				continue
-			}
-			stat := info.Sys().(*syscall.Stat_t)
-			state := State{Device: uint64(stat.Dev), Inode: uint64(stat.Ino)}
-			switch {
-			case info.Mode().IsRegular():
-				state.Size, state.At = info.Size(), info.ModTime().UnixNano()
-				files[path] = state
-			case info.IsDir() && filepath.Base(path) == filepath.Base(pattern):
-				files[path] = state
-			}
-		}
-	}
-	return files
-}
-
-// withFolders returns the known files plus the current directories that are missing from them. Earlier releases
-// did not record directories, which must not appear as new after an in-place upgrade.
-func withFolders(known, now Files) Files {
-	all := maps.Clone(known)
-	for path, state := range now {
-		if _, isKnown := known[path]; !isKnown && state.isFolder() {
-			all[path] = state
-		}
-	}
-	return all
-}
-
 // Stop ends the task. It does not block.
 func (t *Task) Stop() {
 	t.mu.Lock()
@@ -417,23 +367,20 @@ func (t *Task) Known() Files {
 	return nil
 }
 
-// Accept makes the current state of the files the baseline, so that earlier changes are not reported.
-func (t *Task) Accept() {
+// Scan returns the current state of the files, or nil if their disk is unresponsive.
+func (t *Task) Scan() Files {
 	var files Files
-	if t.watcher.runWithTimeout(func() { files = t.scan() }) {
-		t.known.Store(&files)
+	if !t.watcher.runWithTimeout(func() { files = t.scan() }) {
+		return nil
 	}
+	return files
 }
 
-// End stops a task that another task will replace. It returns a file with an unreported change, or "". If the
-// disk is unresponsive, it returns "" and leaves the change for the next task to report.
-func (t *Task) End() string {
-	t.Stop()
-	var files Files
-	if t.known.Load() == nil || !t.watcher.runWithTimeout(func() { files = t.scan() }) {
-		return ""
+// Accept makes the current state of the files the baseline, so that earlier changes are not reported.
+func (t *Task) Accept() {
+	if files := t.Scan(); files != nil {
+		t.known.Store(&files)
 	}
-	return t.firstChange(files)
 }
 
 func (w *Watcher) handleEvents(events <-chan fsnotify.Event) {
@@ -476,7 +423,7 @@ func (t *Task) scheduleScan() {
 	if t.isScanning {
 		t.needsRescan = true
 	} else if t.timer == nil && !t.stopped {
-		t.timer = time.AfterFunc(debounceDelay, t.scanAndReport)
+		t.timer = time.AfterFunc(max(eventDelay, scanInterval-time.Since(t.lastScan)), t.scanAndReport)
 	}
 }
 
@@ -484,9 +431,9 @@ func (t *Task) scheduleScan() {
 func (t *Task) Flush() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.isUrgent = true
 	if t.isScanning {
 		t.needsRescan = true
-		t.isUrgent = true
 		return
 	}
 	isAboutToScan := t.timer != nil && !t.timer.Stop()
@@ -495,11 +442,13 @@ func (t *Task) Flush() {
 	}
 }
 
-// scanAndReport scans the files and calls the task's callback if one has changed.
+// scanAndReport scans the files and calls the task's callback if one has changed and the writes have ended.
 func (t *Task) scanAndReport() {
 	t.mu.Lock()
 	t.timer = nil
 	t.isScanning = true
+	isUrgent := t.isUrgent
+	t.isUrgent = false
 	t.mu.Unlock()
 	t.watcher.scanSlots <- struct{}{}
 	// A missing directory is not an error here, because it may reappear.
@@ -507,6 +456,8 @@ func (t *Task) scanAndReport() {
 	resumes := t.resumeCount()
 	held, before := t.holdState()
 	files := t.scan()
+	changes := t.findChanges(files)
+	isOpen := slices.ContainsFunc(changes, isOpenForWriting)
 	_, after := t.holdState()
 	<-t.watcher.scanSlots
 	t.mu.Lock()
@@ -514,42 +465,33 @@ func (t *Task) scanAndReport() {
 	if t.stopped || t.watcher.closed.Load() {
 		return
 	}
+	isWriting := len(changes) > 0 && !t.unsettled.observe(files, isOpen, time.Now()) && !isUrgent
 	// Changes seen during a hold or pause may still be reverted, so scan again later instead of reporting them.
-	if held || after != before || t.pauses > 0 || t.resumes != resumes {
+	if isWriting || held || after != before || t.pauses > 0 || t.resumes != resumes {
 		t.finishScan(true)
 		return
 	}
-	if path := t.firstChange(files); path != "" {
-		t.changed(path)
+	if len(changes) > 0 {
+		t.changed(changes[0])
 	}
+	t.unsettled = unsettledChange{}
 	t.known.Store(&files)
 	t.finishScan(false)
 }
 
 // finishScan ends a scan and schedules another if necessary. The caller must hold t.mu.
 func (t *Task) finishScan(due bool) {
-	due = due || t.needsRescan
+	due = due || t.needsRescan || t.isPolled.Load()
+	t.lastScan = time.Now()
 	t.isScanning = false
 	t.needsRescan = false
-	delay := debounceDelay
+	delay := scanInterval
 	if t.isUrgent {
 		delay = 0
 	}
-	t.isUrgent = false
 	if due && !t.stopped {
 		t.timer = time.AfterFunc(delay, t.scanAndReport)
 	}
-}
-
-// firstChange returns the first file that is new or differs from the last scan, or "".
-func (t *Task) firstChange(files Files) string {
-	known := t.Known()
-	for _, path := range slices.Sorted(maps.Keys(files)) {
-		if before, there := known[path]; !there || before != files[path] {
-			return path
-		}
-	}
-	return ""
 }
 
 // Close ends all tasks.

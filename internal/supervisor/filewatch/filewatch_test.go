@@ -13,6 +13,11 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/holdtest"
 )
 
+func watchSince(w *Watcher, known Files, patterns []string, changed func(string)) (*Task, error) {
+	task := w.NewTask(known, patterns, changed)
+	return task, task.Start()
+}
+
 // folder is a watched folder in which a test writes.
 type folder struct {
 	t    *testing.T
@@ -49,7 +54,7 @@ func TestWatch(t *testing.T) {
 	if err := os.Symlink("real", filepath.Join(f.path, "link.conf")); err != nil {
 		t.Fatal(err)
 	}
-	task, err := w.Watch([]string{filepath.Join(f.path, "*.conf")}, func(path string) { f.told <- path })
+	task, err := watchSince(w, nil, []string{filepath.Join(f.path, "*.conf")}, func(path string) { f.told <- path })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +76,7 @@ func TestWatch(t *testing.T) {
 	f.write("c.conf", "after a file has gone")
 	f.wants("c.conf")
 	task.Stop()
-	if _, err := w.Watch([]string{filepath.Join(f.path, "missing", "x")}, nil); err == nil {
+	if _, err := watchSince(w, nil, []string{filepath.Join(f.path, "missing", "x")}, nil); err == nil {
 		t.Error("a folder that is missing is no error")
 	}
 	w.Close()
@@ -111,7 +116,7 @@ func TestWatchWhatMoves(t *testing.T) {
 	make("more/a", "1")
 	turn("releases/1")
 	tell := func(path string) { f.told <- path }
-	if _, err := w.Watch([]string{in("current/bin/x"), in("etc/*"), in("more/*/x"), in("later/x")}, tell); err == nil {
+	if _, err := watchSince(w, nil, []string{in("current/bin/x"), in("etc/*"), in("more/*/x"), in("later/x")}, tell); err == nil {
 		t.Error("a folder that is missing is no error")
 	}
 	turn("releases/2")
@@ -142,7 +147,7 @@ func TestTwoWaysToOneFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"link/x", "x"} {
-		if _, err := w.Watch([]string{filepath.Join(f.path, name)},
+		if _, err := watchSince(w, nil, []string{filepath.Join(f.path, name)},
 			func(string) { f.told <- filepath.Join(f.path, name) }); err != nil {
 			t.Fatal(err)
 		}
@@ -151,25 +156,6 @@ func TestTwoWaysToOneFolder(t *testing.T) {
 	got := map[string]bool{<-f.told: true, <-f.told: true}
 	if len(got) != 2 {
 		t.Errorf("told of %v", got)
-	}
-}
-
-// TestEnd checks that End returns a change that has not been reported yet.
-func TestEnd(t *testing.T) {
-	w := New(slog.New(slog.NewTextHandler(io.Discard, nil)))
-	defer w.Close()
-	f := &folder{t, t.TempDir(), make(chan string, 10)}
-	for _, want := range []string{"", filepath.Join(f.path, "x")} {
-		task, err := w.Watch([]string{filepath.Join(f.path, "*")}, func(path string) { f.told <- path })
-		if err != nil {
-			t.Fatal(err)
-		}
-		if want != "" {
-			f.write("x", "1")
-		}
-		if got := task.End(); got != want {
-			t.Errorf("%q is left to be told, want %q", got, want)
-		}
 	}
 }
 
@@ -190,7 +176,7 @@ func TestWatchSince(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		task, err := w.WatchSince(known, []string{filepath.Join(f.path, "*")}, func(path string) { f.told <- path })
+		task, err := watchSince(w, known, []string{filepath.Join(f.path, "*")}, func(path string) { f.told <- path })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,16 +209,16 @@ func TestDiskThatStandsStill(t *testing.T) {
 	}
 	defer release()
 	tell := func(path string) { f.told <- path }
-	behind, err := w.WatchSince(Files{}, []string{filepath.Join(held, "*")}, tell)
+	behind, err := watchSince(w, Files{}, []string{filepath.Join(held, "*")}, tell)
 	if !errors.Is(err, errUnresponsive) {
 		t.Errorf("error %v", err)
 	}
-	stopped, _ := w.Watch([]string{filepath.Join(held, "*")}, tell)
+	stopped, _ := watchSince(w, nil, []string{filepath.Join(held, "*")}, tell)
 	stopped.Stop()
-	if len(behind.Known()) > 0 || stopped.Known() != nil || stopped.End() != "" {
+	if len(behind.Known()) > 0 || stopped.Known() != nil {
 		t.Error("files are known that nobody has seen")
 	}
-	if _, err := w.Watch([]string{filepath.Join(f.path, "x")}, tell); err != nil {
+	if _, err := watchSince(w, nil, []string{filepath.Join(f.path, "x")}, tell); err != nil {
 		t.Fatal(err)
 	}
 	f.write("x", "1")

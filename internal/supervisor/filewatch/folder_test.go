@@ -24,10 +24,9 @@ func TestLinkToFolder(t *testing.T) {
 		}
 	}
 	release("1")
-	// The known files come from a release that recorded no folders. A false report of "current" would arrive
-	// first.
+	// A false report of "current" would arrive first.
 	patterns := []string{filepath.Join(f.path, "current"), filepath.Join(f.path, "z*")}
-	if _, err := w.WatchSince(Files{}, patterns, func(path string) { f.told <- path }); err != nil {
+	if _, err := watchSince(w, nil, patterns, func(path string) { f.told <- path }); err != nil {
 		t.Fatal(err)
 	}
 	f.write("1/file", "new")

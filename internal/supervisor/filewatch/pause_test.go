@@ -24,7 +24,7 @@ func TestPause(t *testing.T) {
 				defer w.Close()
 				f := &folder{t: t, path: t.TempDir(), told: make(chan string, 10)}
 				path := filepath.Join(f.path, "a")
-				task, err := w.Watch([]string{path}, func(path string) { f.told <- path })
+				task, err := watchSince(w, nil, []string{path}, func(path string) { f.told <- path })
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -54,7 +54,7 @@ func TestFlush(t *testing.T) {
 		defer w.Close()
 		f := &folder{t: t, path: t.TempDir(), told: make(chan string, 10)}
 		path := filepath.Join(f.path, "a")
-		task, err := w.Watch([]string{path}, func(path string) { f.told <- path })
+		task, err := watchSince(w, nil, []string{path}, func(path string) { f.told <- path })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestInspect(t *testing.T) {
 		if err := os.Symlink("real", in("link.conf")); err != nil {
 			t.Fatal(err)
 		}
-		task, err := w.Watch([]string{in("*.conf")}, func(string) {})
+		task, err := watchSince(w, nil, []string{in("*.conf")}, func(string) {})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,8 +18,7 @@ func (f *File) Addresses() []process.Address {
 	return f.self.Addresses
 }
 
-// SetAddresses records the added addresses. It does so by repeating the header record, which earlier releases
-// can read too.
+// SetAddresses records the added addresses. It does so by repeating the header record.
 func (f *File) SetAddresses(added []process.Address) {
 	if f == nil {
 		return

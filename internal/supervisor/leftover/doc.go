@@ -7,5 +7,7 @@
 // synced: written data survives the death of the process, and no child survives a crash of the host. The file
 // is rewritten when it mostly describes children that have exited.
 //
+// The file also lists the stops that a crash of the daemon must not undo; see stops.go.
+//
 // A process is identified by its pid, its start time, the boot ID and its PID namespace. All four must match.
 package leftover

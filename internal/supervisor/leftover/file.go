@@ -53,6 +53,10 @@ type Child struct {
 	// Cgroup is the directory of the child's own cgroup, if any.
 	Cgroup string            `json:"cgroup,omitempty"`
 	Stop   process.StopRules `json:"stop"`
+	// WatchesMemoryMax is true if the child's memory_max acts as memory_restart.
+	WatchesMemoryMax bool `json:"watches_memory_max,omitempty"`
+	// StopEndsTree is true if a stop ends the child's descendants. With Stop.StopsTree, every exit does.
+	StopEndsTree bool `json:"stop_ends_tree,omitempty"`
 	// Files holds the inodes of the child's stdin, stdout and stderr. An entry is 0 if other processes share
 	// the file.
 	Files [3]uint64 `json:"files"`
@@ -64,10 +68,9 @@ type Child struct {
 	// Ended is the exit time in clock ticks since boot. It is set only if members of the child's process group,
 	// or Descendants, outlive the child.
 	Ended uint64 `json:"ended,omitempty"`
-	// Marker is the marker that the descendants of an app's replica inherit, or "". See Mark.
+	// Marker is the marker that the child's descendants inherit, or "". See Mark.
 	Marker string `json:"marker,omitempty"`
-	// Descendants lists the remaining processes of an app's replica whose main process has exited. Open finds these
-	// processes.
+	// Descendants lists the remaining processes of a tree whose main process has exited. Open finds these processes.
 	Descendants []Process `json:"-"`
 
 	// Addresses lists the IP addresses that the host has for this child.
@@ -79,6 +82,8 @@ type Child struct {
 type record struct {
 	Format int    `json:"format,omitempty"`
 	Place  string `json:"place,omitempty"`
+	// InitStarted is the start time of process 1, or "" if it is unknown.
+	InitStarted string `json:"init_started,omitempty"`
 	// Addresses lists the IP addresses that the daemon has added to the host.
 	Addresses []process.Address `json:"addresses,omitempty"`
 
@@ -93,6 +98,15 @@ type record struct {
 	// These fields name a process whose post_stop has become due, or is no longer due.
 	PostStopDue  string `json:"post_stop_due,omitempty"`
 	PostStopDone string `json:"post_stop_done,omitempty"`
+
+	// BegunStop is written by the watchdog of a dead daemon.
+	BegunStop *BegunStop `json:"begun_stop,omitempty"`
+
+	// A line with stopID has at most one of these fields. Without any, it says that no managed process is stopped.
+	Stopped        string          `json:"stopped,omitempty"`
+	Unstopped      string          `json:"unstopped,omitempty"`
+	ManagedStops   json.RawMessage `json:"managed_stops,omitempty"`
+	HasDaemonEnded bool            `json:"daemon_ended,omitempty"`
 }
 
 // A File records the children of this daemon. It is safe for concurrent use. A nil *File records nothing.
@@ -123,6 +137,7 @@ type File struct {
 	isStalled bool
 
 	postStops map[string]bool // the processes whose post_stop is due; guarded by mu
+	stops     stops           // guarded by mu
 
 	// file is owned by the writer goroutine.
 	file *os.File
@@ -140,7 +155,7 @@ func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	f.self = record{Format: format, Place: scope, PID: os.Getpid(), Started: own.StartTicks}
+	f.self = record{Format: format, Place: scope, PID: os.Getpid(), Started: own.StartTicks, InitStarted: readInitStart()}
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, err
@@ -151,6 +166,7 @@ func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	if !mine && Alive(former.PID, former.Started) {
 		return nil, nil, fmt.Errorf("%s: %w", path, ErrInUse)
 	}
+	f.stops = inheritStops(data, former, f.self)
 	f.postStops = map[string]bool{}
 	// The file was written during this boot.
 	if former.Format != 0 {
@@ -159,17 +175,18 @@ func Open(path string, log *slog.Logger) (*File, []Child, error) {
 	for i := range children {
 		f.running[children[i].PID] = &children[i]
 	}
-	f.size, err = f.rewrite(f.snapshot())
-	if err != nil {
-		return nil, nil, err
-	}
-	f.limit = 2*f.size + slack
+	// A full disk must not hide the children that the old file lists. Retry repeats the write.
+	size, err := f.rewrite(f.snapshot())
+	f.noteWrite(size, true, err)
 	// This process wrote the file before it re-executed itself, so the children are not leftovers.
 	if mine {
 		return f, nil, nil
 	}
 	return f, slices.Clone(children), nil
 }
+
+// Path returns the path of the file.
+func (f *File) Path() string { return f.path }
 
 // Daemon returns the pid of the running daemon that owns the file. It returns 0 if there is none, or if this
 // process is the owner.
@@ -208,6 +225,8 @@ func parseFile(data []byte, scope string) (daemon record, alive []Child) {
 		case l.Child != nil:
 			all = append(all, l.Child)
 			starting[l.ID], running[l.Child.PID] = l.Child, l.Child
+		case l.BegunStop != nil && running[l.BegunStop.PID] != nil:
+			l.BegunStop.applyTo(running[l.BegunStop.PID])
 		case l.Ended != 0 && running[l.PID] != nil:
 			running[l.PID].Ended = l.Ended
 		case starting[l.ID] != nil:
@@ -222,7 +241,7 @@ func parseFile(data []byte, scope string) (daemon record, alive []Child) {
 	var lost []Child
 	for _, c := range all {
 		if c.PID != 0 && running[c.PID] == c && c.Stop.StopsTree && !c.Stop.KillTree && !Alive(c.PID, c.Started) {
-			c.Descendants = inherited().descendantsOf(c, rest()[c.PID])
+			c.Descendants = append(c.Descendants, inherited().descendantsOf(c, rest()[c.PID])...)
 		}
 		if len(c.Descendants) > 0 {
 			c.Ended = max(c.Ended, c.Started) // The real time may be unknown.
@@ -244,7 +263,7 @@ func parseFile(data []byte, scope string) (daemon record, alive []Child) {
 // Ended reports that a child has exited. Normally nothing is written, because readers check whether a child is
 // alive.
 //
-// If the child has killasgroup set or belongs to an app, and outlived reports surviving group members, the exit time is
+// If the child has killasgroup set or ends with its tree, and outlived reports surviving group members, the exit time is
 // recorded, so that a later daemon can recognize them. The caller must then call Gone when the group is empty.
 func (f *File) Ended(pid int, outlived func() bool) {
 	if f == nil {
@@ -253,7 +272,7 @@ func (f *File) Ended(pid int, outlived func() bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if c := f.running[pid]; c != nil && (c.Stop.KillAsGroup || c.Stop.StopsTree) && outlived() {
-		c.Ended = ticksSinceBoot()
+		c.Ended = TicksSinceBoot()
 		f.append(record{PID: pid, Ended: c.Ended})
 		return
 	}
@@ -273,7 +292,7 @@ func (f *File) Gone(pid int) {
 	}
 }
 
-// Close closes the file, and removes it unless it still lists a child, an address or a due post_stop.
+// Close closes the file, and removes it unless it still lists a child, an address, a stop or a due post_stop.
 func (f *File) Close() {
 	if f == nil {
 		return
@@ -281,7 +300,7 @@ func (f *File) Close() {
 	f.mu.Lock()
 	written := f.flushLatch()
 	empty := len(f.running) == 0 && len(f.starting) == 0 && len(f.self.Addresses) == 0
-	empty = empty && len(f.postStops) == 0
+	empty = empty && len(f.postStops) == 0 && !f.stops.matterToNextDaemon()
 	f.mu.Unlock()
 	closed := make(chan struct{})
 	go func() {

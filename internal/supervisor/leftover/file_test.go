@@ -3,6 +3,7 @@ package leftover
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -216,7 +217,7 @@ func TestGroupsThatEnd(t *testing.T) {
 // TestLongAgo checks the start time of a child that was started three years ago.
 func TestLongAgo(t *testing.T) {
 	const years = 3 * 365 * 24 * time.Hour
-	c := Child{Started: ticksSinceBoot() - uint64(years/tick)}
+	c := Child{Started: TicksSinceBoot() - uint64(years/tick)}
 	if age := time.Since(c.Since()); age < years-time.Minute || age > years+time.Minute {
 		t.Errorf("it runs for %v", age)
 	}
@@ -249,6 +250,25 @@ func TestFullDisk(t *testing.T) {
 	killed(t, path, nil)
 	if _, left := open(t, path); len(left) != 2 || strings.Count(log.String(), "cannot save the list") != 1 {
 		t.Errorf("left: %+v, log:\n%s", left, &log)
+	}
+}
+
+func TestOpenOnFullDiskFindsChildren(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "children")
+	f, _ := open(t, path)
+	child, _ := sleeper(t)
+	f.recordStarted(f.recordStarting(child), child.PID)
+	killed(t, path, nil)
+	if err := os.Symlink("/dev/full", path+".tmp"); err != nil { // The failed write removes the link.
+		t.Fatal(err)
+	}
+	next, left := open(t, path)
+	if len(left) != 1 {
+		t.Errorf("left: %+v", left)
+	}
+	next.Retry()
+	if text, err := os.ReadFile(path); err != nil || !bytes.Contains(text, fmt.Appendf(nil, `"started":%d`, next.self.Started)) {
+		t.Errorf("the file does not name its new owner: %v, %s", err, text)
 	}
 }
 

@@ -32,7 +32,7 @@ func newInheritanceIndex() inheritanceIndex {
 func (x inheritanceIndex) descendantsOf(c *Child, group []Process) []Process {
 	found := slices.Clone(x.byMarker[c.Marker])
 	for _, p := range slices.Concat(x.byStdout[c.Files[1]], group) {
-		if (Lineage{Group: c.Group, Name: c.Name}).matchesEnvironment(p.PID) {
+		if (Lineage{Group: c.Group, Name: c.Name}).matchesEnvironment(newTraits(p.PID)) {
 			found = append(found, p)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 )
 
-// postStopID is the ID of the lines about post_stop. No child has it, so earlier releases skip these lines.
+// postStopID is the ID of the lines about post_stop. No child has it.
 const postStopID = -1
 
 // SetPostStopDue records whether the post_stop command of a process still has to run. It does not wait for the disk.

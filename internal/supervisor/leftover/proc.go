@@ -56,8 +56,8 @@ func (c *Child) hasSurvivors(groups func() map[int][]Process) bool {
 	return slices.ContainsFunc(groups()[c.PID], func(p Process) bool { return p.Started <= c.Ended })
 }
 
-// ticksSinceBoot returns the current time in clock ticks since boot.
-func ticksSinceBoot() uint64 {
+// TicksSinceBoot returns the current time in clock ticks since boot.
+func TicksSinceBoot() uint64 {
 	var t unix.Timespec
 	// Every supported kernel has this clock.
 	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t)
@@ -85,7 +85,7 @@ var HostPIDs = sync.OnceValue(func() bool {
 func (c *Child) Since() time.Time { return startTime(c.Started) }
 
 func startTime(started uint64) time.Time {
-	return time.Now().Add(-time.Duration(ticksSinceBoot()-started) * tick)
+	return time.Now().Add(-time.Duration(TicksSinceBoot()-started) * tick)
 }
 
 // forEachProcess calls f for every process in /proc that is not a zombie.

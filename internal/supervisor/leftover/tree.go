@@ -16,6 +16,9 @@ type Lineage struct {
 	// Group and Name are the values of SUPERVISOR_GROUP_NAME and SUPERVISOR_PROCESS_NAME in the descendants'
 	// environment. An empty Name matches all names. If Group is empty, the environment is ignored.
 	Group, Name string
+	// Since, unless it is 0, is the child's start time. The environment then identifies neither an older process nor
+	// one with another marker, because those descend from an earlier run.
+	Since uint64
 	// Leader is the pid of the exited child, and thus the ID of its process group.
 	Leader int
 	// Parent is the pid of the subreaper that adopts orphans.
@@ -32,35 +35,69 @@ type Lineage struct {
 
 // DescendantsOf returns the descendants of a process by following parent pids.
 func DescendantsOf(pid int) []Process {
-	// Most programs have no children, which most kernels can tell without a scan of all processes.
-	if canListChildren() && len(Children(pid)) == 0 {
-		return nil
+	known, children, isStable := walkChildren(pid)
+	if !isStable {
+		known, children = scanProcesses()
 	}
-	known, children := scanProcesses()
 	return collectTrees(slices.Clone(children[pid]), known, children)
 }
 
-// Descendants returns the child's orphaned descendants and all their descendants, skipping orphans for which
-// unrelated returns true. A process that has left the process group and hides its environment is found only
-// through Seen, Marker or Pipes.
-func (k Lineage) Descendants(unrelated func(pid int) bool) []Process {
-	if k.isExtinct(unrelated) {
+// walkChildren is like scanProcesses, but visits only the descendants of root. Each stop needs them, so a scan would
+// make the stop of many processes quadratic. isStable is false if the result may lack a process, because the kernel
+// cannot list children, or a list has changed during the walk.
+func walkChildren(root int) (known map[int]procstat.Stat, children map[int][]int, isStable bool) {
+	if !canListChildren() {
+		return nil, nil, false
+	}
+	known = map[int]procstat.Stat{}
+	listed := map[int][]int{}
+	for open := []int{root}; len(open) > 0; open = open[1:] {
+		if _, isVisited := listed[open[0]]; !isVisited {
+			listed[open[0]] = Children(open[0])
+			open = append(open, listed[open[0]]...)
+		}
+	}
+	children = map[int][]int{}
+	for parent, pids := range listed {
+		for _, pid := range pids {
+			if s, err := readStat(pid); err == nil && !s.IsZombie && s.Parent == parent {
+				known[pid], children[parent] = s, append(children[parent], pid)
+			}
+		}
+		if len(pids) > 0 && !slices.Equal(pids, Children(parent)) {
+			return nil, nil, false
+		}
+	}
+	return known, children, true
+}
+
+// A Reaper collects the exits of the children of this process. It tracks the children that are not orphans.
+type Reaper interface {
+	// IsTracked reports whether pid is a child that the Reaper tracks.
+	IsTracked(pid int) bool
+	// TracksAll reports whether IsTracked holds for all pids that list returns. It reaps no child while list runs,
+	// because the kernel may skip a child if another one leaves the list while that is read.
+	TracksAll(list func() []int) bool
+}
+
+// Descendants returns the child's orphaned descendants and all their descendants, skipping the children that reaper
+// tracks. A process that has left the process group and hides its environment is found only through Seen, Marker or
+// Pipes.
+func (k Lineage) Descendants(reaper Reaper) []Process {
+	if k.isExtinct(reaper) {
 		return nil
 	}
-	return k.Scanner.Descendants([]Lineage{k}, unrelated)
+	return k.Scanner.Descendants([]Lineage{k}, reaper.IsTracked)
 }
 
 // isExtinct reports whether it is certain, without a scan of all processes, that no descendant is left. That is the
 // usual case, and a restart waits for the answer.
-func (k Lineage) isExtinct(unrelated func(pid int) bool) bool {
+func (k Lineage) isExtinct(reaper Reaper) bool {
 	isAlive := func(p Process) bool { return Alive(p.PID, p.Started) }
 	if k.Parent != os.Getpid() || !canListChildren() || slices.ContainsFunc(k.Seen, isAlive) {
 		return false
 	}
-	children := Children(k.Parent)
-	// The kernel may skip a child if the list changes while it is read. A second reading then differs.
-	return slices.Equal(children, Children(k.Parent)) &&
-		!slices.ContainsFunc(children, func(pid int) bool { return !unrelated(pid) })
+	return !k.Scanner.hasOrphans(reaper)
 }
 
 // canListChildren reports whether the kernel supports Children.
@@ -71,31 +108,37 @@ func canListChildren() bool {
 
 // Descendants is like [Lineage.Descendants] for several children.
 func (s *Scanner) Descendants(lineages []Lineage, unrelated func(pid int) bool) []Process {
-	known, children := s.scan()
+	table := s.scan()
 	var open []int
 	for _, k := range lineages {
-		open = append(open, k.roots(known, children, unrelated)...)
+		open = append(open, k.roots(table, unrelated)...)
 	}
-	return collectTrees(open, known, children)
+	return collectTrees(open, table.known, table.children)
 }
 
 // roots returns the descendants that can be recognized without their parents.
-func (k Lineage) roots(known map[int]procstat.Stat, children map[int][]int, unrelated func(int) bool) (open []int) {
+func (k Lineage) roots(table *processTable, unrelated func(int) bool) (open []int) {
 	for _, p := range k.Seen {
-		if known[p.PID].StartTicks == p.Started {
+		if table.known[p.PID].StartTicks == p.Started {
 			open = append(open, p.PID)
 		}
 	}
-	for _, pid := range children[k.Parent] {
+	for _, pid := range table.children[k.Parent] {
 		if pid == os.Getpid() || unrelated(pid) {
 			continue
 		}
-		if known[pid].Group == k.Leader || k.Marker != "" && Marker(pid) == k.Marker || k.hasPipe(pid) ||
-			k.Group != "" && k.matchesEnvironment(pid) {
+		s, t := table.known[pid], table.traitsOf(pid)
+		if s.Group == k.Leader || k.Marker != "" && t.marker() == k.Marker || k.hasPipe(t) ||
+			k.Group != "" && !k.isOfEarlierRun(t, s) && k.matchesEnvironment(t) {
 			open = append(open, pid)
 		}
 	}
 	return open
+}
+
+// isOfEarlierRun reports whether a process that lacks the child's marker cannot descend from the child.
+func (k Lineage) isOfEarlierRun(t *traits, s procstat.Stat) bool {
+	return k.Since != 0 && (s.StartTicks < k.Since || t.marker() != "")
 }
 
 // scanProcesses returns all live processes, and the pids of each process's children.
@@ -132,9 +175,9 @@ func collectTrees(open []int, known map[int]procstat.Stat, children map[int][]in
 }
 
 // hasPipe reports whether a process has the same pipe as the child for its stdout or its stderr.
-func (k Lineage) hasPipe(pid int) bool {
+func (k Lineage) hasPipe(t *traits) bool {
 	for i, inode := range k.Pipes {
-		if inode != 0 && inodeOf(pid, i+1) == inode {
+		if inode != 0 && t.pipes()[i] == inode {
 			return true
 		}
 	}
@@ -142,8 +185,8 @@ func (k Lineage) hasPipe(pid int) bool {
 }
 
 // matchesEnvironment reports whether a process has the child's group and process name in its environment.
-func (k Lineage) matchesEnvironment(pid int) bool {
-	env := append([]byte{0}, environ(pid)...)
+func (k Lineage) matchesEnvironment(t *traits) bool {
+	env := t.environment()
 	return (k.Name == "" || bytes.Contains(env, []byte("\x00SUPERVISOR_PROCESS_NAME="+k.Name+"\x00"))) &&
 		bytes.Contains(env, []byte("\x00SUPERVISOR_GROUP_NAME="+k.Group+"\x00"))
 }

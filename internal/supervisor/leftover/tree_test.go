@@ -22,11 +22,17 @@ func TestNamedAmidExec(t *testing.T) {
 	})
 	kin := Lineage{Group: "g", Name: "p"}
 	for range 2000 {
-		if !kin.matchesEnvironment(cmd.Process.Pid) {
+		if !kin.matchesEnvironment(newTraits(cmd.Process.Pid)) {
 			t.Fatal("a process is not known in the middle of an exec")
 		}
 	}
 }
+
+// reaperWithOrphan is a Reaper that tracks all children but one.
+type reaperWithOrphan int
+
+func (r reaperWithOrphan) IsTracked(pid int) bool           { return pid != int(r) }
+func (r reaperWithOrphan) TracksAll(list func() []int) bool { return !slices.Contains(list(), int(r)) }
 
 func TestOnlyPossibleDescendantsCauseScan(t *testing.T) {
 	if !canListChildren() {
@@ -48,7 +54,7 @@ func TestOnlyPossibleDescendantsCauseScan(t *testing.T) {
 		"a known descendant":  {kin: Lineage{Parent: self, Seen: []Process{child}}},
 		"another subreaper":   {kin: Lineage{Parent: os.Getppid()}},
 	} {
-		if got := tt.kin.isExtinct(func(pid int) bool { return pid != tt.orphan }); got != tt.isExtinct {
+		if got := tt.kin.isExtinct(reaperWithOrphan(tt.orphan)); got != tt.isExtinct {
 			t.Errorf("%s: isExtinct returns %v", name, got)
 		}
 	}
@@ -105,5 +111,49 @@ func TestOrphansAreUnknownChildrenOfPrograms(t *testing.T) {
 	got := Orphans(func() map[int]bool { return map[int]bool{program.PID: true} })
 	if len(got) != 1 || got[0].PID != orphan.PID || got[0].Group != "g" || got[0].Name != "p" {
 		t.Errorf("got the orphans %+v, want only the pid %d of g:p", got, orphan.PID)
+	}
+}
+
+// A stop must not read the processes of other programs.
+func TestWalkVisitsOnlyDescendants(t *testing.T) {
+	if !canListChildren() {
+		t.Skip("the kernel does not list children")
+	}
+	cmd := exec.Command("/bin/sh", "-c", "(sleep 1000 & sleep 1000 & wait) & wait")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	root := cmd.Process.Pid
+	t.Cleanup(func() {
+		syscall.Kill(-root, syscall.SIGKILL)
+		cmd.Wait()
+	})
+	var scanned []Process
+	await(t, "a subshell with two children", func() bool {
+		known, children := scanProcesses()
+		scanned = collectTrees(children[root], known, children)
+		return len(scanned) == 3
+	})
+	if known, _, isStable := walkChildren(root); !isStable || len(known) != len(scanned) {
+		t.Errorf("the walk has read %d processes, stable %v; want %d, stable", len(known), isStable, len(scanned))
+	}
+	found := DescendantsOf(root)
+	for _, p := range scanned {
+		if !slices.Contains(found, p) {
+			t.Errorf("DescendantsOf = %v, which lacks %v", found, p)
+		}
+	}
+}
+
+// Searches that share a scan also share what they have read of an orphan.
+func TestTraitsAreReadOnceForEachScan(t *testing.T) {
+	p, _ := heir{env: programEnv, marker: newMarker(t, "web")}.start(t)
+	table := readProcessTable()
+	want := table.traitsOf(p.PID).marker()
+	p.Signal(syscall.SIGKILL)
+	await(t, "the end of the process", func() bool { return Marker(p.PID) == "" })
+	if got := table.traitsOf(p.PID).marker(); want == "" || got != want {
+		t.Errorf("marker after the exit: got %q, want %q and not empty", got, want)
 	}
 }

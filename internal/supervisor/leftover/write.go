@@ -3,6 +3,8 @@ package leftover
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"log/slog"
 	"maps"
 	"os"
 	"slices"
@@ -58,9 +60,7 @@ func (f *File) unlockAndAwait() {
 	defer f.mu.Unlock()
 	if f.isWriting && !f.isStalled {
 		f.isStalled = true
-		f.log.Warn("cannot save the list of child processes: if the daemon is killed, the next one will not find them",
-			"error",
-			f.path+" does not respond")
+		WarnUnsaved(f.log, errors.New(f.path+" does not respond"))
 	}
 }
 
@@ -78,20 +78,7 @@ func (f *File) run() {
 		f.mu.Unlock()
 		size, err := f.writeOut(text, needsRewrite)
 		f.mu.Lock()
-		switch {
-		case err != nil:
-			f.size = 0
-			if !f.hasFailed {
-				f.log.Warn(
-					"cannot save the list of child processes: if the daemon is killed, the next one will not find them",
-					"error", err)
-			}
-		case needsRewrite:
-			f.size, f.limit = size, 2*size+slack
-		default:
-			f.size += size
-		}
-		f.hasFailed = err != nil
+		f.noteWrite(size, needsRewrite, err)
 	}
 	for _, l := range f.waiting {
 		l.Open()
@@ -99,6 +86,28 @@ func (f *File) run() {
 	f.isWriting = false
 	f.waiting = f.waiting[:0]
 	f.isStalled = false
+}
+
+// noteWrite records the result of a write. The caller must hold mu.
+func (f *File) noteWrite(size int64, isRewrite bool, err error) {
+	switch {
+	case err != nil:
+		f.size = 0
+		if !f.hasFailed {
+			WarnUnsaved(f.log, err)
+		}
+	case isRewrite:
+		f.size, f.limit = size, 2*size+slack
+	default:
+		f.size += size
+	}
+	f.hasFailed = err != nil
+}
+
+// WarnUnsaved logs that the file cannot be written, and why.
+func WarnUnsaved(log *slog.Logger, cause error) {
+	log.Warn("cannot save the list of child processes: if the daemon is killed, the next one will not find them",
+		"error", cause)
 }
 
 func (f *File) writeOut(text []byte, needsRewrite bool) (size int64, err error) {
@@ -124,6 +133,9 @@ func (f *File) snapshot() []byte {
 	}
 	for _, namespec := range slices.Sorted(maps.Keys(f.postStops)) {
 		add(record{ID: postStopID, PostStopDue: namespec})
+	}
+	for _, l := range f.stops.records() {
+		add(l)
 	}
 	return text.Bytes()
 }

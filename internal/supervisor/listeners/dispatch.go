@@ -20,7 +20,7 @@ import (
 // A dispatcher never blocks. It is not safe for concurrent use; Pool.mu guards it.
 type dispatcher struct {
 	server, pool string
-	size         int // size is the capacity of the buffer (option buffer_size).
+	size         int // size is the option buffer_size. It applies unless hasLongBuffer is true.
 	log          *slog.Logger
 	// results receives the text of each result if the pool has a result handler that prints (see
 	// event.NewRelay). It is nil for an ordinary pool, whose results only acknowledge events.
@@ -38,9 +38,27 @@ type dispatcher struct {
 	// paused stops the delivery of events while the daemon prepares an in-place upgrade.
 	paused bool
 
-	// These counters are atomic, so that status queries can read them without a lock.
-	queued  atomic.Int64  // queued is the number of events in the buffer.
-	dropped atomic.Uint64 // dropped counts the events that the bus or the buffer has discarded.
+	// These fields are atomic, so that status queries can read them without a lock.
+	hasLongBuffer atomic.Bool   // hasLongBuffer mirrors config.Listener.HasLongBuffer.
+	queued        atomic.Int64  // queued is the number of events in the buffer.
+	dropped       atomic.Uint64 // dropped counts the events that the bus or the buffer has discarded.
+}
+
+// A long buffer holds longBufferSize events. That covers 1,000 processes that fail together, with the eight
+// changes of state that lead to FATAL. The output and the messages in those events are limited to longBufferBytes.
+const longBufferSize, longBufferBytes = 10_000, 16 << 20
+
+// capacity returns how many events the buffer holds at most.
+func (d *dispatcher) capacity() int {
+	if d.hasLongBuffer.Load() {
+		return longBufferSize
+	}
+	return d.size
+}
+
+// isFull reports whether the next event displaces an older one.
+func (d *dispatcher) isFull() bool {
+	return d.buffer.len() >= d.capacity() || d.hasLongBuffer.Load() && d.buffer.dataBytes >= longBufferBytes
 }
 
 // poolEvent is an event with its global serial number and its serial number within the pool.
@@ -49,17 +67,39 @@ type poolEvent struct {
 	event              event.Event
 }
 
+// dataBytes returns the length of the output or message that the event carries.
+func (p poolEvent) dataBytes() int {
+	switch e := p.event.(type) {
+	case event.ProcessLog:
+		return len(e.Data)
+	case event.ProcessCommunication:
+		return len(e.Data)
+	case event.RemoteCommunication:
+		return len(e.Kind) + len(e.Data)
+	case event.Past:
+		return len(e.Payload())
+	}
+	return 0
+}
+
 // backlog is a FIFO queue of undelivered events. Removing the first event takes amortized constant time.
 type backlog struct {
 	events []poolEvent
 	head   int // head is the index of the first event that is still queued.
+	// dataBytes is the sum of poolEvent.dataBytes for the queued events.
+	dataBytes int
 }
 
 func (b *backlog) len() int         { return len(b.events) - b.head }
 func (b *backlog) first() poolEvent { return b.events[b.head] }
-func (b *backlog) push(p poolEvent) { b.events = append(b.events, p) }
+
+func (b *backlog) push(p poolEvent) {
+	b.events = append(b.events, p)
+	b.dataBytes += p.dataBytes()
+}
 
 func (b *backlog) pop() {
+	b.dataBytes -= b.first().dataBytes()
 	b.events[b.head] = poolEvent{}
 	b.head++
 	// Compacting only when half of the slice is unused keeps the amortized cost of pop constant.
@@ -73,6 +113,7 @@ func (b *backlog) pop() {
 
 // putBack inserts an event at the front of the queue.
 func (b *backlog) putBack(p poolEvent) {
+	b.dataBytes += p.dataBytes()
 	if b.head == 0 {
 		b.events = slices.Insert(b.events, 0, p)
 		return
@@ -136,22 +177,21 @@ func (d *dispatcher) rebuffer(m *Member) {
 		return
 	}
 	m.inFlight = nil
-	d.debug("rebuffering event %d for pool %s (buf size=%d, max=%d)", p.serial, d.pool, d.buffer.len(), d.size)
+	d.debug("rebuffering event %d for pool %s (buf size=%d, max=%d)", p.serial, d.pool, d.buffer.len(), d.capacity())
 	d.makeRoom()
 	d.buffer.putBack(*p)
 }
 
-// makeRoom discards the oldest event of a full buffer.
+// makeRoom discards the oldest events while the buffer is full.
 func (d *dispatcher) makeRoom() {
-	if d.buffer.len() < d.size || d.buffer.len() == 0 {
-		return
+	for d.isFull() && d.buffer.len() > 0 {
+		if d.overflow.shouldReport(time.Now(), d.logOverflow) {
+			d.log.Error(fmt.Sprintf("pool %s event buffer overflowed, discarding event %d", d.pool,
+				d.buffer.first().serial))
+		}
+		d.buffer.pop()
+		d.dropped.Add(1)
 	}
-	if d.overflow.shouldReport(time.Now(), d.logOverflow) {
-		d.log.Error(fmt.Sprintf("pool %s event buffer overflowed, discarding event %d", d.pool,
-			d.buffer.first().serial))
-	}
-	d.buffer.pop()
-	d.dropped.Add(1)
 }
 
 func (d *dispatcher) logOverflow(events uint64) {
@@ -296,7 +336,7 @@ func (d *dispatcher) dispatch() {
 	for d.buffer.len() > 0 && !d.paused && d.send(d.buffer.first()) {
 		d.buffer.pop()
 	}
-	if d.buffer.len() < d.size {
+	if !d.isFull() {
 		d.overflow.flush(d.logOverflow)
 	}
 	d.queued.Store(int64(d.buffer.len()))

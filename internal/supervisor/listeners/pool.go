@@ -14,7 +14,7 @@ import (
 )
 
 // The channel from the event bus to a pool has the capacity buffer_size, clamped to these bounds.
-const minQueue, maxQueue = 1 << 10, 1 << 16
+const minQueue, maxQueue = longBufferSize, 1 << 16
 
 // During shutdown, a pool keeps delivering events as long as each is processed within listenerTimeout, but for
 // no longer than drainTimeout in total.
@@ -50,6 +50,7 @@ func NewPool(name string, options config.Listener, deps Deps) (*Pool, error) {
 		activity: make(chan struct{}, 1),
 	}
 	p.dispatcher = dispatcher{server: deps.Server, pool: name, size: size, log: deps.Log, after: p.after}
+	p.dispatcher.hasLongBuffer.Store(options.HasLongBuffer)
 	if options.ResultHandler == config.StdoutHandler {
 		// The write error is ignored, because the daemon's Stdout is a queue that counts lost lines itself.
 		p.dispatcher.results = func(text string) { _, _ = deps.Stdout.Write(formatRelayed(text)) }
@@ -61,6 +62,9 @@ func NewPool(name string, options config.Listener, deps Deps) (*Pool, error) {
 	})
 	return p, nil
 }
+
+// SetLongBuffer applies a new value of config.Listener.HasLongBuffer.
+func (p *Pool) SetLongBuffer(isLong bool) { p.dispatcher.hasLongBuffer.Store(isLong) }
 
 // do calls f with the dispatcher locked. A panic in f is logged, so that it does not crash the daemon.
 func (p *Pool) do(f func(*dispatcher)) {

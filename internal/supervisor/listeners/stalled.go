@@ -47,7 +47,7 @@ func (p *Pool) FindStalls(now time.Time) (found []Stall) {
 
 func (d *dispatcher) diagnoseStall(m *Member, now time.Time) (cause StallCause, isStalled bool) {
 	timeout := stallTimeout
-	if !m.wasReady || d.buffer.len() >= d.size {
+	if !m.wasReady || d.isFull() {
 		timeout = shortStallTimeout
 	}
 	switch {

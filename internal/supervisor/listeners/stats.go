@@ -11,5 +11,5 @@ type Stats struct {
 // Stats returns the statistics of the pool. It takes no lock and never blocks.
 func (p *Pool) Stats() Stats {
 	d := &p.dispatcher
-	return Stats{Name: d.pool, Queued: int(d.queued.Load()), Size: d.size, Dropped: d.dropped.Load()}
+	return Stats{Name: d.pool, Queued: int(d.queued.Load()), Size: d.capacity(), Dropped: d.dropped.Load()}
 }

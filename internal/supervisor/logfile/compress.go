@@ -20,7 +20,7 @@ import (
 )
 
 // A Compressor compresses rotated log files: path.1 becomes path.1.gz. It handles one file at a time at low CPU
-// priority, and has no goroutine while idle.
+// priority. It keeps its thread from the first file until Close, because the system may refuse a new one.
 //
 // The original is removed only after the compressed file is synced to disk, so killing the daemon loses
 // nothing. Unfinished work resumes when the log is opened again.
@@ -36,6 +36,8 @@ type Compressor struct {
 	// waiting holds the paths of the logs that are queued for compression.
 	waiting   []string
 	isRunning bool
+	// rounds makes the goroutine work off the queue. It is nil until the goroutine is needed.
+	rounds chan struct{}
 }
 
 // NewCompressor returns a Compressor that logs its failures to log.
@@ -43,10 +45,14 @@ func NewCompressor(log *slog.Logger) *Compressor {
 	return &Compressor{log: log, writers: map[*Writer]bool{}}
 }
 
-// Close aborts the compression in progress and waits briefly for the goroutine to exit.
+// Close aborts the compression in progress and waits briefly for its end.
 func (c *Compressor) Close() {
 	c.mu.Lock()
 	c.closed.Store(true)
+	if c.rounds != nil {
+		close(c.rounds)
+		c.rounds = nil
+	}
 	c.mu.Unlock()
 	c.work.Wait()
 }
@@ -91,16 +97,29 @@ func (c *Compressor) enqueue(path string) {
 		return
 	}
 	c.waiting = append(c.waiting, path)
+	if c.rounds == nil {
+		c.rounds = make(chan struct{}, 1)
+		go c.run(c.rounds)
+	}
 	if !c.isRunning {
 		c.isRunning = true
-		c.work.Go(c.run)
+		c.work.Add(1)
+		c.rounds <- struct{}{}
 	}
 }
 
-func (c *Compressor) run() {
+func (c *Compressor) run(rounds <-chan struct{}) {
 	// The thread is never unlocked, so it exits with the goroutine and its low priority affects no other work.
 	runtime.LockOSThread()
 	_ = unix.Setpriority(unix.PRIO_PROCESS, 0, 10)
+	for range rounds {
+		c.compressWaiting()
+		c.work.Done()
+	}
+}
+
+// compressWaiting compresses the queued logs until the queue is empty.
+func (c *Compressor) compressWaiting() {
 	for {
 		c.mu.Lock()
 		if len(c.waiting) == 0 || c.closed.Load() {

@@ -119,7 +119,9 @@ func FuzzPacked(f *testing.F) {
 		if !slices.Equal(texts, back) || len(failures) != len(failuresBack) {
 			t.Fatalf("%q, %v; backwards %q, %v", texts, failures, back, failuresBack)
 		}
-		if len(texts) == 0 || texts[len(texts)-1] != "new" {
+		// Only an intact file that ends without a newline continues in the next one.
+		if len(texts) == 0 || !strings.HasSuffix(texts[len(texts)-1], "new") ||
+			len(failures) > 0 && texts[len(texts)-1] != "new" {
 			t.Fatalf("%q", texts)
 		}
 	})

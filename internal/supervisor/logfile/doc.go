@@ -11,7 +11,7 @@
 //   - writer.go, shared.go, rotate.go, compress.go, access.go, disks.go, held.go: writing and rotation
 //   - read.go: byte ranges for Supervisor's readLog and tail methods
 //   - follow.go: streaming of new output
-//   - history.go, identity.go, lines.go, reader.go, gzip.go: reading across rotated files
+//   - history.go, identity.go, lines.go, join.go, reader.go, gzip.go: reading across rotated files
 //   - marks.go, author.go, timestamp.go, times.go: when and by which process lines were written
 //   - format.go: the "time" and "json" line formats
 //   - syslog.go, forward.go, server.go: local and remote syslog

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"strconv"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/lib/logjson"
 )
 
 // timeLayout is the layout of all timestamps that this package writes. It sorts chronologically as text.
@@ -76,17 +78,32 @@ func quote(text string) []byte {
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }
 
-// ParseEntry parses a line written by a Format. For the "time" format, only Time and Text are set.
-func ParseEntry(line []byte) (e Entry, ok bool) {
+// An EntryParser parses a series of lines that a Format has written. The zero value is ready to use.
+type EntryParser struct{ decoder logjson.Decoder }
+
+// Parse parses a line. For the "time" format, only Time and Text are set.
+func (p *EntryParser) Parse(line []byte) (e Entry, ok bool) {
 	if bytes.HasPrefix(line, []byte(`{"time":"`)) {
-		err := json.Unmarshal(line, &e)
+		e, err := p.parseJSON(line)
 		return e, err == nil && e.Stream != ""
 	}
 	if len(line) <= len(timeLayout) || line[len(timeLayout)] != ' ' {
 		return e, false
 	}
-	var err error
-	e.Time, err = time.Parse(timeLayout, string(line[:len(timeLayout)]))
+	// Of all times in RFC 3339 with this length, only those in timeLayout have a Z at the end.
+	stamp := line[:len(timeLayout)]
 	e.Text = string(line[len(timeLayout)+1:])
-	return e, err == nil
+	err := e.Time.UnmarshalText(stamp)
+	return e, err == nil && stamp[len(stamp)-1] == 'Z'
+}
+
+func (p *EntryParser) parseJSON(line []byte) (Entry, error) {
+	l, ok := p.decoder.Decode(line)
+	if !ok {
+		var e Entry
+		err := json.Unmarshal(line, &e)
+		return e, err
+	}
+	at, err := time.Parse(time.RFC3339Nano, l.Time)
+	return Entry{Time: at, Node: l.Node, Name: l.Name, Stream: l.Stream, PID: l.PID, Text: l.Text}, err
 }

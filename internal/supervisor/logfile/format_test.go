@@ -16,13 +16,13 @@ func TestFormats(t *testing.T) {
 		"plain <b> & 'x'":       `"plain <b> & 'x'"`,
 		`say "hi" \o/`:          `"say \"hi\" \\o/"`,
 		"\x1b[31mrot\x1b[0m\tü": `"\u001b[31mrot\u001b[0m\tü"`,
-		"bad \xff":              `"bad \ufffd"`,
+		"bad \xff":              "\"bad \ufffd\"",
 	} {
 		line := string(NewTimeFormat().Append([]byte("before\n"), at, []byte(text)))
 		if want := "before\n2026-12-18T10:32:07.123456Z " + text + "\n"; line != want {
 			t.Errorf("%q, want %q", line, want)
 		}
-		e, ok := ParseEntry([]byte(strings.TrimSuffix(strings.TrimPrefix(line, "before\n"), "\n")))
+		e, ok := new(EntryParser).Parse([]byte(strings.TrimSuffix(strings.TrimPrefix(line, "before\n"), "\n")))
 		if want := (Entry{Time: at.UTC().Truncate(time.Microsecond), Text: text}); e != want || !ok {
 			t.Errorf("%+v, want %+v", e, want)
 		}
@@ -32,7 +32,7 @@ func TestFormats(t *testing.T) {
 		if line != want || !json.Valid([]byte(line)) {
 			t.Errorf("%q, want %q", line, want)
 		}
-		e, ok = ParseEntry([]byte(line))
+		e, ok = new(EntryParser).Parse([]byte(line))
 		o := of
 		o.Time, o.Text = at.UTC().Truncate(time.Microsecond), strings.ToValidUTF8(text, "\ufffd")
 		if e != o || !ok {
@@ -41,7 +41,7 @@ func TestFormats(t *testing.T) {
 	}
 	for _, line := range []string{"", "some words", `{"time":"2026-12-18T10:32:07.123456Z"}`,
 		`{"time":"soon","stream":"stdout"}`, "2026-12-18T10:32:07.123456Z", "2026-12-18T10:32:77.123456Z x"} {
-		if e, ok := ParseEntry([]byte(line)); ok {
+		if e, ok := new(EntryParser).Parse([]byte(line)); ok {
 			t.Errorf("%q is %+v", line, e)
 		}
 	}

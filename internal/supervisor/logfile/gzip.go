@@ -93,8 +93,14 @@ func (p *gzipReader) advanceTo(offset int64) (err error) {
 	return io.EOF
 }
 
+// isDamaged reports whether decompression has ended before the end of the file.
+func (c *Content) isDamaged() bool {
+	p, ok := c.ReaderAt.(*gzipReader)
+	return ok && p.damage != nil
+}
+
 // reportDamage yields the decompression error of a damaged file, once. It returns false if yield asked to stop.
-func (c *Content) reportDamage(yield func(Line, error) bool) bool {
+func (c *Content) reportDamage(yield func(error) bool) bool {
 	p, ok := c.ReaderAt.(*gzipReader)
 	if !ok || p.damage == nil || p.isDamageReported {
 		return true
@@ -105,7 +111,7 @@ func (c *Content) reportDamage(yield func(Line, error) bool) bool {
 		// The original still exists, so gzip is probably still writing the compressed file.
 		return true
 	}
-	return yield(Line{}, fmt.Errorf("%s: %w", name, p.damage))
+	return yield(fmt.Errorf("%s: %w", name, p.damage))
 }
 
 // suspend drops the file and the buffered data before offset. Reading can resume at offset once p.file is set

@@ -22,41 +22,69 @@ type Line struct {
 	Position
 	// Text excludes the line ending. It is valid only until the next line is yielded.
 	Text []byte
-	// IsPartial reports that this is the last line of the log and has no newline yet.
+	// IsPartial reports that this is the newest line of the span, and that its file ends before its newline.
 	IsPartial bool
+	// pieces is nil unless a rotation has cut the line.
+	pieces []Piece
 }
+
+// Pieces returns where the line is stored, oldest piece first. There are several only if a rotation has cut the line.
+func (l *Line) Pieces() []Piece {
+	if l.pieces != nil {
+		return l.pieces
+	}
+	return []Piece{l.LastPiece()}
+}
+
+// LastPiece returns the last element of Pieces.
+func (l *Line) LastPiece() Piece {
+	if l.pieces != nil {
+		return l.pieces[len(l.pieces)-1]
+	}
+	return Piece{Position: l.Position, Length: int64(len(l.Text))}
+}
+
+// IsCut reports whether the line has several pieces.
+func (l *Line) IsCut() bool { return l.pieces != nil }
 
 // Lines yields the lines of a span, oldest first. If a file cannot be read completely, Lines yields an error
 // that names it and continues with the next file. It keeps one file open and uses a few times MaxLine of
 // memory, plus a few MiB for a compressed file.
 func (h *History) Lines(s Span) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
-		for i := range slices.Backward(h.files) {
-			if !h.yieldFileLines(i, s, h.Open, scanForward, yield) {
-				return
-			}
+		h.yieldForward(s, h.Open, yield)
+	}
+}
+
+// yieldForward yields the lines of a span, oldest first. It returns false if yield asked to stop.
+func (h *History) yieldForward(s Span, open func(File) (*Content, error), yield func(Line, error) bool) (more bool) {
+	j := &joiner{history: h, yield: yield}
+	for i := range slices.Backward(h.files) {
+		if !h.yieldFileLines(i, s, open, scanForward, j) {
+			return false
 		}
 	}
+	return j.release(true)
 }
 
 // LinesBack yields the same lines as Lines, newest first.
 func (h *History) LinesBack(s Span) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
+		j := &joiner{history: h, isBackward: true, yield: yield}
 		for i := range h.files {
-			if !h.yieldFileLines(i, s, h.openMeasured, scanBackward, yield) {
+			if !h.yieldFileLines(i, s, h.openMeasured, scanBackward, j) {
 				return
 			}
 		}
+		j.release(true)
 	}
 }
 
 // A lineScanner yields the lines between two offsets until yield returns false. It splits overlong lines.
 type lineScanner func(r io.ReaderAt, from, to int64, maxLineLen int, yield func(at int64, text []byte) bool) error
 
-// yieldFileLines yields the lines of a span that are in the i-th file. It returns false if yield asked to stop.
-func (h *History) yieldFileLines(
-	i int, s Span, open func(File) (*Content, error), lines lineScanner, yield func(Line, error) bool,
-) (more bool) {
+// yieldFileLines passes to j the lines of a span that are in the i-th file. It returns false if j asked to stop.
+func (h *History) yieldFileLines(i int, s Span, open func(File) (*Content, error), lines lineScanner, j *joiner) (more bool) {
 	from, to := s.offsetsIn(h, i)
 	if from >= to {
 		return true
@@ -67,29 +95,28 @@ func (h *History) yieldFileLines(
 		return true
 	}
 	if err != nil {
-		return yield(Line{}, err)
+		return j.fail(err)
 	}
 	defer c.Close()
-	if !c.reportDamage(yield) {
+	if !c.reportDamage(j.fail) {
 		return false
 	}
 	more = true
 	to = min(to, c.Size)
 	if from < to {
 		err = lines(c, from, to, h.maxLineLen, func(at int64, text []byte) bool {
-			open := i == 0 && at+int64(len(text)) == c.Size
-			more = yield(Line{
+			more = j.add(Line{
 				Position:  Position{File: h.files[i].ID, Offset: at},
-				Text:      bytes.TrimSuffix(text, []byte("\r")),
-				IsPartial: open,
-			}, nil)
+				Text:      text,
+				IsPartial: at+int64(len(text)) == c.Size && !c.isDamaged(),
+			})
 			return more
 		})
 	}
 	if err != nil && more {
-		more = yield(Line{}, err)
+		more = j.fail(err)
 	}
-	return more && c.reportDamage(yield)
+	return more && c.reportDamage(j.fail)
 }
 
 // scanForward is a lineScanner that goes from the first line to the last.

@@ -30,6 +30,8 @@ type Mark struct {
 	// Changed, if not zero, is when the file was last modified before this mark. It is set if the preceding output
 	// was found in the file, and may therefore have no mark.
 	Changed time.Time
+	// runs is the result of encodeRuns, or "" if Author says all that is known.
+	runs string
 }
 
 // Covers reports whether the byte at an offset between m and the next mark belongs to the output of m.
@@ -52,6 +54,8 @@ const (
 	// dropped, so the times of old lines become less precise.
 	maxMarks = 10_000
 	markSize = 32
+	// runBytesPerExtraMark raises that limit for a log whose marks have runs, so that its larger file is rewritten less often.
+	runBytesPerExtraMark = 128
 )
 
 // A TimeIndex stores the marks of all logs of a daemon in a directory, with one file per log. A failure of the
@@ -101,7 +105,9 @@ type logMarks struct {
 	last      Mark
 	unwritten []Mark
 	// count is the number of marks on disk, or -1 if unknown. TimeIndex.fileMu guards it.
-	count      int
+	count int
+	// runBytes is the size of the runs on disk, as of the last thinning. TimeIndex.fileMu guards it.
+	runBytes   int
 	forced     bool
 	isReleased bool
 }
@@ -249,8 +255,13 @@ func (l *logMarks) write(fresh []Mark) error {
 	if l.count < 0 {
 		l.count = len(readMarks(name, l.path))
 	}
-	if l.count+len(fresh) > maxMarks {
+	if l.count+len(fresh) > maxMarks+l.runBytes/runBytesPerExtraMark {
 		marks := thinMarks(dropOverwritten(append(readMarks(name, l.path), fresh...)))
+		l.runBytes = limitRuns(marks)
+		for len(marks) > maxMarks {
+			marks = thinMarks(marks)
+			l.runBytes = limitRuns(marks)
+		}
 		l.count = len(marks)
 		return replaceFile(name, encodeMarks([]byte(l.path+"\n"), marks))
 	}
@@ -277,7 +288,8 @@ func (l *logMarks) write(fresh []Mark) error {
 	return nil
 }
 
-// thinMarks drops every second mark of the older half. The mark before a dropped mark then covers its output too.
+// thinMarks drops every second mark of the older half. The mark before a dropped mark then covers its output too,
+// and keeps the authors in its runs. A mark stays if its runs do not fit there.
 func thinMarks(marks []Mark) []Mark {
 	older := marks[:len(marks)/2]
 	rest := make([]Mark, 0, len(marks))
@@ -288,15 +300,20 @@ func thinMarks(marks []Mark) []Mark {
 			break
 		}
 		dropped := older[i+1]
-		if dropped.File == kept.File {
-			kept.Author, kept.End = kept.authorWith(dropped), dropped.End
-		} else if i+2 < len(marks) && marks[i+2].File == dropped.File {
+		isFirstOfFile := dropped.File != kept.File && i+2 < len(marks) && marks[i+2].File == dropped.File
+		switch {
+		case dropped.File == kept.File && kept.canAbsorb(dropped):
+			kept.absorb(dropped)
+		case isFirstOfFile && dropped.canAbsorb(marks[i+2]):
 			// The first mark of a file takes the place of the second, so that the file's first lines keep a time.
-			next := &marks[i+2]
-			dropped.Author, dropped.PID, dropped.End = dropped.authorWith(*next), next.PID, next.End
-			*next = dropped
+			dropped.absorb(marks[i+2])
+			dropped.PID = marks[i+2].PID
+			marks[i+2] = dropped
+		case dropped.File == kept.File, isFirstOfFile:
+			rest = append(rest, kept, dropped)
+			continue
 		}
-		if kept.Author.IsSeveral() {
+		if kept.Author.IsSeveral() || kept.runs != "" {
 			kept.PID = 0
 		}
 		rest = append(rest, kept)
@@ -327,13 +344,15 @@ func replaceFile(name string, data []byte) error {
 }
 
 // authorRecord is the file ID of a stored record that holds an Author instead of a mark. The Author is in the field of
-// the offset, and applies to the later marks with the same PID. Releases up to 0.6 ignore such a record, because no
-// file has this ID.
+// the offset, and applies to the later marks with the same PID. No file has this ID.
 const authorRecord = 0
 
 // boundsRecord is the PID of an authorRecord that holds End and Changed of the next mark instead of an Author. They are
 // in the fields of the offset and the time.
 const boundsRecord = math.MaxUint64
+
+// runsRecord is the PID of an authorRecord that holds a part of the runs of the next mark, in the same two fields.
+const runsRecord, runBytesPerRecord = math.MaxUint64 - 1, 16
 
 func encodeMarks(to []byte, marks []Mark) []byte {
 	to = slices.Grow(to, markSize*(len(marks)+1))
@@ -352,6 +371,9 @@ func encodeMarks(to []byte, marks []Mark) []byte {
 		if !m.Changed.IsZero() || m.End != 0 && !isContinued {
 			record(authorRecord, uint64(m.End), uint64(max(0, m.Changed.UnixMicro())), boundsRecord)
 		}
+		for part := range slices.Chunk([]byte(m.runs), runBytesPerRecord) {
+			record(authorRecord, binary.LittleEndian.Uint64(part), binary.LittleEndian.Uint64(part[8:]), runsRecord)
+		}
 		record(m.File, uint64(m.Offset), uint64(m.Time.UnixMicro()), uint64(m.PID))
 	}
 	return to
@@ -368,6 +390,7 @@ func readMarks(name, path string) (marks []Mark) {
 	marks = make([]Mark, 0, len(data)/markSize)
 	authors := map[int]Author{}
 	var m Mark
+	var runs []byte
 	for ; len(data) >= markSize; data = data[markSize:] {
 		n := func(i int) uint64 { return binary.LittleEndian.Uint64(data[8*i:]) }
 		pid := int(n(3))
@@ -375,8 +398,11 @@ func readMarks(name, path string) (marks []Mark) {
 		switch {
 		case n(0) != authorRecord:
 			m.File, m.Offset, m.Time, m.PID, m.Author = n(0), int64(n(1)), at, pid, authors[pid]
+			m.runs = string(runs)
 			marks = append(marks, m)
-			m = Mark{}
+			m, runs = Mark{}, runs[:0]
+		case n(3) == runsRecord:
+			runs = append(runs, data[8:8+runBytesPerRecord]...)
 		case n(3) != boundsRecord:
 			authors[pid] = Author(n(1))
 		case n(2) == 0:

@@ -1,9 +1,6 @@
 package logfile
 
-import (
-	"iter"
-	"slices"
-)
+import "iter"
 
 // A Reader iterates over the lines of a History and can pause without keeping a file open. While paused in a
 // compressed file, it retains about 100 KB of decompressor state, so that it need not decompress from the start
@@ -25,20 +22,17 @@ func (h *History) Reader(at Position) *Reader { return &Reader{history: h, at: a
 // Lines yields the remaining lines. If the caller stops early, the next call starts with the last line yielded.
 func (r *Reader) Lines() iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
-		h, from := r.history, Span{From: r.at}
-		for i := range slices.Backward(h.files) {
-			more := h.yieldFileLines(i, from, r.open, scanForward, func(l Line, err error) bool {
-				if err == nil {
-					r.at = l.Position
-				}
-				return yield(l, err)
-			})
-			if !more {
-				if r.gzip != nil {
-					r.gzip.suspend(r.at.Offset)
-				}
-				return
+		more := r.history.yieldForward(Span{From: r.at}, r.open, func(l Line, err error) bool {
+			if err == nil {
+				r.at = l.Position
 			}
+			return yield(l, err)
+		})
+		if !more {
+			if r.gzip != nil {
+				r.gzip.suspend(r.at.Offset)
+			}
+			return
 		}
 		r.gzip = nil
 		r.history = &History{}

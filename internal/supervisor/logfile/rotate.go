@@ -2,7 +2,6 @@ package logfile
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"slices"
 	"strconv"
@@ -25,7 +24,7 @@ func (w *Writer) rotate() error {
 	}
 	if err != nil {
 		w.limit = w.log.size + w.maxBytes
-		return fmt.Errorf("rotate log: %w", err)
+		return w.failRotation(err)
 	}
 	return nil
 }
@@ -49,9 +48,31 @@ func (w *Writer) Rotate(due time.Time) error {
 	}
 	w.log.rotated = due
 	if err != nil {
-		return fmt.Errorf("rotate log: %w", err)
+		return w.failRotation(err)
 	}
 	return nil
+}
+
+// A RotationError means that a log could not be rotated. No output is lost, but the file grows beyond its limit.
+type RotationError struct{ Err error }
+
+func (e *RotationError) Error() string { return "rotate log: " + e.Err.Error() }
+func (e *RotationError) Unwrap() error { return e.Err }
+
+// OnRotationError sets a callback that gets the cause of each failed rotation, and nil when a new file has ended a
+// series of failures. The callback must not block or call the Writer. Call OnRotationError before the first Write.
+func (w *Writer) OnRotationError(f func(error)) { w.onRotationError = f }
+
+func (w *Writer) failRotation(cause error) error {
+	w.setRotationError(cause)
+	return &RotationError{Err: cause}
+}
+
+func (w *Writer) setRotationError(cause error) {
+	if w.onRotationError != nil && (cause != nil || w.isUnrotated) {
+		w.onRotationError(cause)
+	}
+	w.isUnrotated = cause != nil
 }
 
 // startNewFile switches to an empty file. If another process has already moved the current file away, the
@@ -67,6 +88,7 @@ func (w *Writer) startNewFile(current fs.FileInfo) error {
 		}
 		w.log.size, w.log.end = 0, 0
 		w.limit = w.maxBytes
+		w.setRotationError(nil)
 		w.notifyRotated()
 		return nil
 	}

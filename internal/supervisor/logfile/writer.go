@@ -50,6 +50,10 @@ type Writer struct {
 	access Access
 	// onRotate, if not nil, is called with mu held after each rotation.
 	onRotate func()
+	// onRotationError is the callback set by OnRotationError, or nil.
+	onRotationError func(error)
+	// isUnrotated is true if a rotation of the current file has failed.
+	isUnrotated bool
 	// onRecreate is the callback set by OnRecreate, or nil.
 	onRecreate func()
 	// compressor compresses rotated files. It is nil if compression is off.
@@ -102,7 +106,7 @@ func (w *Writer) MayWait() bool {
 // Write appends one chunk and then rotates the file if it has reached its size limit. A removed file is
 // recreated first. Writing to a full pipe blocks.
 //
-// If the rotation fails, Write returns the error with n == len(p). The chunk is safe in the old file, which
+// If the rotation fails, Write returns a *RotationError with n == len(p). The chunk is safe in the old file, which
 // stays in use for another maxBytes.
 func (w *Writer) Write(p []byte) (n int, err error) { return w.WriteFrom(Origin{}, p) }
 
@@ -302,6 +306,9 @@ func (w *Writer) openOnce() error {
 	key := fileKey{}
 	if w.stream == nil {
 		key = fileKey{device: info.Sys().(*syscall.Stat_t).Dev, id: ID(f)}
+	}
+	if key != w.key {
+		w.setRotationError(nil)
 	}
 	w.share(key)
 	w.limit, w.disk, w.recreateErr = w.maxBytes, w.disks.diskForFile(w.path, info), nil

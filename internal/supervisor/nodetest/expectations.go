@@ -52,6 +52,10 @@ type expectation struct {
 	operations int       // operations counts the starts, stops and restarts that the daemon is working on.
 	// lastingStop is a stop that arrived during an update and is still the latest request, or nil. It overrides want.
 	lastingStop *request
+	// isStoppedByAll is true if want is down only because of "stop all".
+	isStoppedByAll bool
+	// mayBeStoppedByName is true if that "stop all" has followed a request with an unknown outcome.
+	mayBeStoppedByName bool
 }
 
 // expectationFor returns the expectation for a process, and creates it if needed. The caller must hold mu.
@@ -164,6 +168,8 @@ func (u *users) end(r *request, concerned []process.Namespec, now func(process.N
 			w.lastingStop = nil
 		}
 		if outcome != before {
+			w.isStoppedByAll = outcome == down && r.target == "all" && (w.want != down || w.isStoppedByAll)
+			w.mayBeStoppedByName = w.isStoppedByAll && (w.want == either || w.want == down && w.mayBeStoppedByName)
 			w.want = outcome
 			w.since = r.sentAt
 		}
@@ -258,6 +264,11 @@ func (n *node) resetExpectations() {
 			w.want = configured
 		case edited, w.want == down && needed[ns.Group]:
 			w.want = either
+		case scheduled && w.want == down && w.isStoppedByAll && !n.scenario.has("restore_state=true"):
+			w.want = configured
+			if w.mayBeStoppedByName || kept[ns] {
+				w.want = either
+			}
 		case scheduled && w.want == down && !n.scenario.has("restore_state=true") && file[i].has("autostart=true"):
 			w.want = either // Autostart runs the job once, although its schedule is stopped.
 		case kept[ns] && !scheduled && w.want == configured:

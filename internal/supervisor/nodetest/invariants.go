@@ -241,9 +241,10 @@ func (n *node) checkSettled() {
 		n.violate("the daemon does not answer")
 		return
 	}
-	all := d.gate.servingGeneration().sup.Processes()
+	sup := d.gate.servingGeneration().sup
+	all := sup.Processes()
 	for _, p := range all {
-		n.checkState(p.Info, p.Spec)
+		n.checkState(p.Info, p.Spec, sup.Book(p.Info.Namespec()).IsStoppedEverywhere())
 		n.checkFresh(p.Info, p.Spec)
 		n.checkLogged(p.Info)
 	}
@@ -281,8 +282,9 @@ func (n *node) checkNumbers(all []supervisor.Process) {
 // transitionTimeout is how long a process may take to reach a stable state.
 const transitionTimeout = 2 * time.Minute
 
-// checkState checks that the state of a process matches its configuration and the requests of users.
-func (n *node) checkState(info process.Info, spec *process.Spec) {
+// checkState checks that the state of a process matches its configuration and the requests of users. isStopped is
+// what the book of the process says.
+func (n *node) checkState(info process.Info, spec *process.Spec, isStopped bool) {
 	ns, state := info.Namespec(), info.State
 	n.mu.Lock()
 	var since time.Duration
@@ -291,6 +293,9 @@ func (n *node) checkState(info process.Info, spec *process.Spec) {
 	}
 	n.mu.Unlock()
 	want, asked := n.users.wanted(ns)
+	if (want == up && isStopped || want == down && !isStopped) && !n.neededSince(ns.Group, asked) {
+		n.violate("%s was to be %s, but IsStoppedEverywhere is %v", name(ns), want, isStopped)
+	}
 	if want == configured {
 		want = down
 		if spec.Autostart || spec.Schedule != "" {

@@ -28,7 +28,7 @@ func TestPlanted(t *testing.T) {
 			Fault: "a start of a program that is stopping is refused",
 			File:  "internal/process/table.go", Fix: "startAfterStop,", Without: "alreadyStarted,",
 			Story:     "start-while-stopping",
-			Violation: "is STOPPED, and was to be up",
+			Violation: "was to be up",
 		},
 		{
 			Fault:     "a stop that a user requests while the disk is full is lost",
@@ -36,7 +36,7 @@ func TestPlanted(t *testing.T) {
 			Fix:       "data.Bytes(), mode.keeps)",
 			Without:   "data.Bytes(), false)",
 			Story:     "stop-with-full-disk",
-			Violation: "is (STOPPED|STARTING|RUNNING|EXITED), and was to be (up|down)",
+			Violation: "was to be down",
 		},
 		{
 			Fault:     "what a user requests of all programs counts for those that the user may not operate",
@@ -106,7 +106,7 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "starts that an upgrade comes between are lost",
 			File:      "internal/supervisor/handover.go",
-			Fix:       "if !d.isPending() || saved",
+			Fix:       "if !d.IsPending() || saved",
 			Without:   "if true || saved",
 			Story:     "upgrade-during-start",
 			Violation: "was to be up|has no next run",

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -73,7 +74,8 @@ func (n *node) sendRequest(r *request) {
 			n.users.begin(obsolete)
 			for _, ns := range obsolete { // Like update_numprocs, the client stops the surplus processes.
 				_, _ = n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
-					return nil, s.StopProcess(ctx, ns, false) // An error means that the process is already removed.
+					// An error means that the process is already removed.
+					return nil, s.StopProcess(ctx, intent.Command{}, ns, false)
 				})
 			}
 			n.users.end(r, obsolete, func(process.Namespec) want { return either })
@@ -148,19 +150,19 @@ func (n *node) operate(r *request, verb string) error {
 		group, whole := strings.CutSuffix(r.target, ":*")
 		switch all := r.target == "all"; {
 		case verb == "start" && whole:
-			return s.StartGroup(ctx, group, r.wait)
+			return s.StartGroup(ctx, intent.Command{}, group, r.wait)
 		case whole:
-			return s.StopGroup(ctx, group, r.wait)
+			return s.StopGroup(ctx, intent.Command{}, group, r.wait)
 		case verb == "start" && all:
-			return s.StartAll(ctx, r.wait)
+			return s.StartAll(ctx, intent.Command{}, r.wait)
 		case verb == "restart from a page":
 			return nil, restart(ctx, s, ns)
 		case verb == "start":
-			return nil, s.StartProcess(ctx, ns, r.wait)
+			return nil, s.StartProcess(ctx, intent.Command{}, ns, r.wait)
 		case all:
-			return s.StopAll(ctx, r.wait)
+			return s.StopAll(ctx, intent.Command{}, r.wait)
 		}
-		return nil, s.StopProcess(ctx, ns, r.wait)
+		return nil, s.StopProcess(ctx, intent.Command{}, ns, r.wait)
 	})
 	all := err
 	for _, result := range results {
@@ -182,11 +184,11 @@ func (n *node) operate(r *request, verb string) error {
 
 // restart stops and starts a process within one call. The client does not retry it after an upgrade.
 func restart(ctx context.Context, s *supervisor.Supervisor, ns process.Namespec) error {
-	ctx, done := supervisor.ForRestart(ctx)
+	cmd, done := supervisor.ForRestart(ctx, intent.Command{})
 	defer done()
-	err := s.StopProcess(ctx, ns, true)
+	err := s.StopProcess(ctx, cmd, ns, true)
 	if err == nil || errors.Is(err, process.ErrNotRunning) {
-		err = s.StartProcess(ctx, ns, true)
+		err = s.StartProcess(ctx, cmd, ns, true)
 	}
 	if context.Cause(ctx) == errTryAgain {
 		return nil

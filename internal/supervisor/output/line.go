@@ -1,7 +1,6 @@
 package output
 
 import (
-	"regexp"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/lib/pattern"
@@ -16,7 +15,12 @@ type Line struct {
 	Stream string `json:"stream" xmlrpc:"stream"` // stdout or stderr
 	PID    int    `json:"pid" xmlrpc:"pid"`       // 0 if unknown
 	Text   string `json:"text" xmlrpc:"text"`
+	// Unread is set only in the notice for a node whose logs are missing or incomplete, and gives the reason.
+	Unread string `json:"unread,omitempty" xmlrpc:"unread,omitempty"`
 }
+
+// IsNotice reports whether the daemon has added the line, for example in place of lines that it cannot read.
+func (l *Line) IsNotice() bool { return l.Name == "" }
 
 // TimeFormat is the layout of the times of lines. They are in UTC, so they sort as text.
 const TimeFormat = "2006-01-02T15:04:05.000000Z"
@@ -26,6 +30,19 @@ func formatTime(t time.Time) string {
 		return ""
 	}
 	return t.UTC().Format(TimeFormat)
+}
+
+// A timeFormatter is formatTime with a cache for the last time, which many lines share.
+type timeFormatter struct {
+	time time.Time
+	text string
+}
+
+func (f *timeFormatter) format(t time.Time) string {
+	if !t.Equal(f.time) {
+		f.time, f.text = t, formatTime(t)
+	}
+	return f.text
 }
 
 // A Query selects lines of output.
@@ -39,13 +56,16 @@ type Query struct {
 	// Until is the latest time to include. Zero means no upper bound.
 	Until time.Time
 	// Grep, if not nil, selects the lines that match.
-	Grep *regexp.Regexp
+	Grep *pattern.Matcher
 	// Hider masks secrets before Grep is applied, so that a search cannot confirm a guessed secret.
 	Hider secret.Hider
 	// Limit restricts the result to that many of the newest lines. -1 means no limit.
 	Limit int
-	// OnPartial, if not nil, receives each line that was still unterminated at Until. If it returns true, the
-	// line is omitted from the result.
+	// OnCount, if not nil, receives the number of lines in the result, without notices, before the first line is
+	// yielded. It is called only for a query with a Limit.
+	OnCount func(int)
+	// OnPartial, if not nil, receives each line that was still unterminated at Until, possibly twice. If it returns
+	// true, the line is omitted from the result.
 	OnPartial func(*Line) (taken bool)
 }
 

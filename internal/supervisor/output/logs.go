@@ -3,8 +3,6 @@ package output
 import (
 	"container/heap"
 	"context"
-	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
@@ -12,6 +10,8 @@ import (
 const (
 	// maxBuffered limits the bytes that are buffered for all logs together during a merge.
 	maxBuffered = 16 << 20
+	// maxBatch limits the bytes that are buffered for one log, and the bytes of the newest lines that are kept in memory.
+	maxBatch = 2 << 20
 	// lineOverhead estimates the memory in bytes that a Line needs in addition to its text.
 	lineOverhead = 150
 	// maxDecompressors is how many logs retain their decompressor state between batches. The others decompress
@@ -24,9 +24,12 @@ type Logs struct {
 	Node    string
 	Marks   *logfile.TimeIndex
 	Sources []Source
+	// Scope is nil if the reader may see all processes.
+	Scope *Scope
 }
 
 // Each yields the matching lines, oldest first. Lines without a time come first, ordered by process name.
+// yield must not keep the pointer.
 func (l *Logs) Each(ctx context.Context, q Query, yield func(*Line) error) error {
 	sources := l.files(&q)
 	if q.Limit >= 0 {
@@ -35,92 +38,39 @@ func (l *Logs) Each(ctx context.Context, q Query, yield func(*Line) error) error
 	return l.yieldAll(ctx, sources, q, yield)
 }
 
-// yieldNewest yields the newest matching lines. It reads each log backwards only as far as necessary.
-func (l *Logs) yieldNewest(ctx context.Context, sources []*file, q Query, yield func(*Line) error) error {
-	if q.Limit == 0 && q.OnPartial == nil {
-		return nil
-	}
-	// found holds the best candidates so far, oldest first.
-	var found []Line
-	for _, s := range sources {
-		lines, failures, err := l.newestOf(ctx, s, &q, found)
-		if err != nil {
-			return err
-		}
-		for _, failure := range failures {
-			if err := yield(l.errorLine(failure)); err != nil {
-				return err
-			}
-		}
-		found = append(found, lines...)
-		slices.SortStableFunc(found, byTime)
-		found = found[max(0, len(found)-q.Limit):]
-	}
-	for i := range found {
-		if err := yield(&found[i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// newestOf returns the lines of one log that may be among the newest, and the errors for unreadable files.
-func (l *Logs) newestOf(
-	ctx context.Context, s *file, q *Query, found []Line,
-) (lines []Line, failures []error, err error) {
-	h, err := s.open()
-	if err != nil {
-		return nil, []error{err}, nil
-	}
-	if h == nil {
-		return nil, nil, nil
-	}
-	f := l.newFilter(s, h, q)
-	seen := 0
-	for line, err := range h.LinesBack(logfile.Span{}) {
-		seen++
-		if seen%1024 == 0 && ctx.Err() != nil {
-			return nil, nil, ctx.Err()
-		}
-		if err != nil {
-			failures = append(failures, err)
-			continue
-		}
-		one, wanted := f.convert(line)
-		if f.b.until != "" && one.Time > f.b.until {
-			continue
-		}
-		if f.latest < f.b.since || len(lines) == q.Limit || len(found) == q.Limit && f.latest < found[0].Time {
-			break
-		}
-		if wanted {
-			lines = append(lines, one)
-		}
-	}
-	slices.Reverse(lines)
-	return lines, failures, nil
-}
-
 // errorLine returns a placeholder for lines that cannot be read. It has no process name, because no process
 // wrote it.
 func (l *Logs) errorLine(err error) *Line {
 	return &Line{Node: l.Node, Text: "(lines are missing: " + err.Error() + ")"}
 }
 
-func byTime(a, b Line) int { return strings.Compare(a.Time, b.Time) }
+// sizeOf estimates the memory of lines in bytes.
+func sizeOf(lines ...Line) (size int) {
+	for i := range lines {
+		size += len(lines[i].Text) + lineOverhead
+	}
+	return size
+}
 
 // yieldAll merges the logs and yields all matching lines.
 func (l *Logs) yieldAll(ctx context.Context, sources []*file, q Query, yield func(*Line) error) error {
-	budget := maxBuffered / max(len(sources), 1)
-	m := &readerHeap{}
+	var readers []*reader
 	for i, s := range sources {
-		r, err := l.newReader(i, s, &q)
+		h, err := s.open()
 		if err != nil {
-			r = &reader{buffered: []Line{*l.errorLine(err)}, isDone: true}
+			readers = append(readers, &reader{buffered: []Line{*l.errorLine(err)}, isDone: true})
+		} else if h != nil {
+			readers = append(readers, l.newReaderAt(i, s, h, startPosition(h, l.Marks.Read(s.paths...), q.Since), &q))
 		}
-		if r == nil {
-			continue
-		}
+	}
+	return yieldMerged(ctx, readers, yield)
+}
+
+// yieldMerged yields the lines of all readers, oldest first.
+func yieldMerged(ctx context.Context, readers []*reader, yield func(*Line) error) error {
+	budget := min(maxBuffered/max(len(readers), 1), maxBatch)
+	m := &readerHeap{}
+	for _, r := range readers {
 		if first, err := r.peek(ctx, budget); err != nil {
 			return err
 		} else if first != nil {
@@ -128,9 +78,10 @@ func (l *Logs) yieldAll(ctx context.Context, sources []*file, q Query, yield fun
 		}
 	}
 	heap.Init(m)
+	var line Line // Inside the loop, it would be allocated for each line.
 	for len(m.readers) > 0 && ctx.Err() == nil {
 		r := m.readers[0]
-		line := r.buffered[0]
+		line = r.buffered[0]
 		r.buffered = r.buffered[1:]
 		if next, err := r.peek(ctx, budget); err != nil {
 			return err

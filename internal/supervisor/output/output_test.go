@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
@@ -111,7 +112,7 @@ func TestEach(t *testing.T) {
 		{Query{Limit: 3}, "a:4 c:5 c:open"},
 		{Query{Limit: 0}, ""},
 		{Query{Limit: -1, Names: []string{"!a"}}, "b:before b:3 c:5 c:open"},
-		{Query{Limit: 1, Names: []string{"a", "b"}, Grep: regexp.MustCompile("[13]")}, "b:3"},
+		{Query{Limit: 1, Names: []string{"a", "b"}, Grep: pattern.NewMatcher(regexp.MustCompile("[13]"))}, "b:3"},
 		{Query{Limit: -1, Since: at(20)}, "b:3 a:4 c:5 c:open"},
 		{Query{Limit: -1, Since: at(11), Until: at(30)}, "b:3 a:4"},
 		{Query{Limit: 9, Until: at(10)}, "b:before a:1 a:2"},

@@ -24,23 +24,50 @@ type file struct {
 	names []string
 	// authors maps the result of Author.Process to the name, for all sources of the node.
 	authors map[logfile.Author]string
+	// isMixed is true if the file may hold output from outside the Scope.
+	isMixed bool
+	// hasScope is true if the reader may see only the processes in authors.
+	hasScope bool
 }
 
-// files returns the logs that q selects. It touches no other log, whose disk may hang.
-func (l *Logs) files(q *Query) (files []*file) {
-	type inode struct{ device, number uint64 }
-	authors, byPath, byInode := map[logfile.Author]string{}, map[string]*file{}, map[inode]*file{}
+type inode struct{ device, number uint64 }
+
+// inodeOf identifies the regular file at path, whichever link names it.
+func inodeOf(path string) (key inode, ok bool) {
+	info, err := os.Stat(path)
+	if err != nil || !logfile.IsPersistent(path) {
+		return key, false
+	}
+	stat := info.Sys().(*syscall.Stat_t)
+	return inode{device: stat.Dev, number: stat.Ino}, true
+}
+
+// listAuthors returns the value for file.authors.
+func (l *Logs) listAuthors() map[logfile.Author]string {
+	authors := map[logfile.Author]string{}
+	add := func(name string) { authors[logfile.AuthorOf(name, "stdout").Process()] = name }
 	for _, s := range l.Sources {
-		authors[logfile.AuthorOf(s.Name, s.Stream).Process()] = s.Name
+		add(s.Name)
+	}
+	if l.Scope != nil {
+		for _, name := range l.Scope.FormerNames {
+			add(name)
+		}
+	}
+	return authors
+}
+
+// files returns the logs that q selects. Without a Scope, it touches no other log, whose disk may hang.
+func (l *Logs) files(q *Query) (files []*file) {
+	authors, byPath, byInode := l.listAuthors(), map[string]*file{}, map[inode]*file{}
+	for _, s := range l.Sources {
 		path := filepath.Clean(s.Path)
 		if s.Path == "" || !q.selects(s.Name, s.Stream) || byPath[path] != nil {
 			continue
 		}
-		f := &file{Source: s, authors: authors}
+		f := &file{Source: s, authors: authors, hasScope: l.Scope != nil}
 		byPath[path] = f
-		if info, err := os.Stat(s.Path); err == nil && logfile.IsPersistent(s.Path) {
-			stat := info.Sys().(*syscall.Stat_t)
-			key := inode{device: stat.Dev, number: stat.Ino}
+		if key, ok := inodeOf(s.Path); ok {
 			if same := byInode[key]; same != nil {
 				byPath[path] = same
 				continue
@@ -59,6 +86,9 @@ func (l *Logs) files(q *Query) (files []*file) {
 	}
 	for _, f := range files {
 		f.Name = commonName(f.names)
+	}
+	if l.Scope != nil {
+		l.findMixed(files)
 	}
 	return files
 }
@@ -99,7 +129,7 @@ func commonName(names []string) string {
 }
 
 // attribute gives a line the name and the stream of its author, as far as they are known. It returns false only
-// if the line is known to come from a process or a stream that q does not select.
+// if the line is known to come from a process or a stream that q does not select, or that the reader may not see.
 func (f *file) attribute(line *Line, author logfile.Author, q *Query) (isSelected bool) {
 	if author == 0 || author.IsSeveral() && f.Name != f.names[0] {
 		return true
@@ -110,7 +140,7 @@ func (f *file) attribute(line *Line, author logfile.Author, q *Query) (isSelecte
 	name, isKnown := f.authors[author.Process()]
 	if !isKnown {
 		line.Name = unknownName
-		return q.Stream == "" || q.Stream == line.Stream
+		return !f.hasScope && (q.Stream == "" || q.Stream == line.Stream)
 	}
 	line.Name = name
 	return q.selects(name, line.Stream)

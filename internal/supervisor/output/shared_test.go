@@ -3,9 +3,12 @@ package output
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/lib/pattern"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
@@ -61,6 +64,27 @@ func TestSharedFile(t *testing.T) {
 				t.Errorf("%+v: got %s, want %s", tt.q, got, tt.want)
 			}
 		}
+	}
+}
+
+// The daemon thins out the marks of old lines. These keep their names, also for a reader with a Scope.
+func TestOldLinesOfSharedFile(t *testing.T) {
+	l := newLab(t)
+	defer l.marks.Close()
+	path := filepath.Join(l.dir, "log")
+	a, b := Source{Name: "a", Stream: "stdout", Path: path}, Source{Name: "b", Stream: "stdout", Path: path}
+	for i := range 12_000 {
+		l.writeAs(a, "A"+strconv.Itoa(i))
+		l.writeAs(b, "B"+strconv.Itoa(i))
+	}
+	q := Query{Limit: -1, Grep: pattern.NewMatcher(regexp.MustCompile(`^.7$`))}
+	l.logs.Sources = []Source{a, b}
+	if got, want := l.read(q), "a:A7 b:B7"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	l.logs.Sources, l.logs.Scope = []Source{b}, &Scope{}
+	if got, want := l.read(q), "b:B7"; got != want {
+		t.Errorf("with a scope: got %s, want %s", got, want)
 	}
 }
 

@@ -61,22 +61,22 @@ type lineFilter struct {
 	index   *logfile.TimeIndex
 	q       *Query
 	b       bounds
+	entries logfile.EntryParser
 
 	// file is the ID of the file that contained the previous line.
 	file  uint64
 	marks []logfile.Mark
+	// runs caches the result of Runs for markOfRuns.
+	runs       logfile.Runs
+	markOfRuns *logfile.Mark
 	// changed is the modification time of that file.
 	changed time.Time
 	// beganLater is true if that file began after Query.Until, because the next older file was modified after that time.
 	beganLater bool
 	// cutoff is the offset in that file of the first output after Query.Until.
 	cutoff int64
-	last   *logfile.Mark
-	// time caches the formatted time of the mark in last.
-	time string
-	// boundText caches the formatted value of bound, which is the last result of latestBefore.
-	bound     time.Time
-	boundText string
+	// lineTime formats the times of lines, and boundTime the results of latestBefore.
+	lineTime, boundTime timeFormatter
 	// latest is the latest time at which the previous line can have been written. It is the time of that line, unless
 	// no mark covers the line.
 	latest string
@@ -95,9 +95,12 @@ func (f *lineFilter) latestBefore(i int) time.Time {
 	return cmp.Or(f.marks[i].Changed, f.marks[i].Time)
 }
 
-// loadMarks reads the time marks of a file. The file is already open, so the marks cover all data that will be
-// read.
+// loadMarks reads the time marks of a file, unless it has just done so. The file was opened before, so the marks cover
+// all data that will be read.
 func (f *lineFilter) loadMarks(file uint64) {
+	if file == f.file {
+		return
+	}
 	f.file = file
 	f.marks = f.index.Read(f.log.paths...)[file]
 	files, at := f.history.Files(), f.history.Index(file)
@@ -110,6 +113,17 @@ func (f *lineFilter) loadMarks(file uint64) {
 	}
 }
 
+// runAt returns the run of a mark that has the byte at an offset.
+func (f *lineFilter) runAt(mark *logfile.Mark, offset int64) logfile.Run {
+	if !mark.HasRuns() {
+		return logfile.Run{Offset: mark.Offset, Author: mark.Author}
+	}
+	if f.markOfRuns != mark {
+		f.markOfRuns, f.runs = mark, mark.Runs()
+	}
+	return f.runs.At(offset)
+}
+
 // convert returns a log line as a Line and reports whether it matches the query. The time is empty if no mark
 // precedes the end of the line. For a line that does not match, only the time is meaningful.
 //
@@ -118,43 +132,47 @@ func (f *lineFilter) loadMarks(file uint64) {
 func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 	line = Line{Node: f.node, Name: f.log.Name, Stream: f.log.Stream}
 	if f.log.Formatted {
-		if e, ok := logfile.ParseEntry(l.Text); ok {
-			line.Time = formatTime(e.Time)
+		if e, ok := f.entries.Parse(l.Text); ok {
+			line.Time = f.lineTime.format(e.Time)
 			f.latest = line.Time
 			line.PID = e.PID
 			line.Text = e.Text
-			isSelected := e.Name == "" || f.log.attribute(&line, logfile.AuthorOf(e.Name, e.Stream), f.q)
+			isSelected := !f.log.isMixed
+			if e.Name != "" {
+				isSelected = f.log.attribute(&line, logfile.AuthorOf(e.Name, e.Stream), f.q)
+			}
 			return line, isSelected && line.Time >= f.log.NotBefore && f.q.wants(&line, f.b)
 		}
 	}
-	if l.File != f.file {
-		f.loadMarks(l.File)
-	}
 	// A line gets the time of its last byte, as it does in a Follower.
-	end := l.Offset + int64(len(l.Text))
+	last := l.LastPiece()
+	f.loadMarks(last.File)
+	end := last.Offset + last.Length
 	next := sort.Search(len(f.marks), func(i int) bool { return f.marks[i].Offset > end })
+	var mark *logfile.Mark
 	if next > 0 {
-		if m := &f.marks[next-1]; m != f.last {
-			f.last, f.time = m, formatTime(m.Time)
-		}
-		line.Time = f.time
+		mark = &f.marks[next-1]
+		line.Time = f.lineTime.format(mark.Time)
 	}
-	if next > 0 && f.last.Covers(l.Offset) {
+	if mark != nil && mark.Covers(last.Offset) {
 		f.latest = line.Time
-		line.PID = f.last.PID
-		if !f.log.attribute(&line, f.last.Author, f.q) {
+		line.PID = mark.PID
+		if !f.log.attribute(&line, f.runAt(mark, end).Author, f.q) {
 			return line, false
 		}
 	} else {
-		if at := f.latestBefore(next); !at.Equal(f.bound) {
-			f.bound, f.boundText = at, formatTime(at)
-		}
-		f.latest = max(line.Time, f.boundText)
+		f.latest = max(line.Time, f.boundTime.format(f.latestBefore(next)))
 	}
-	if f.q.OnPartial != nil && l.Offset < f.cutoff && (l.IsPartial || end >= f.cutoff) {
-		line.Text = string(l.Text[:min(int64(len(l.Text)), f.cutoff-l.Offset)])
-		if f.q.OnPartial(&line) {
-			return line, false
+	if f.log.isMixed && !f.isInScope(&l) {
+		return line, false
+	}
+	if f.q.OnPartial != nil {
+		if text, isPartial := f.textAtUntil(&l); isPartial {
+			partial := line
+			partial.Text = string(text)
+			if f.q.OnPartial(&partial) {
+				return line, false
+			}
 		}
 	}
 	// The bounds of a line in a formatted log are too wide to be of use, because the lines around it have no marks.
@@ -164,6 +182,20 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 	}
 	line.Text = string(l.Text)
 	return line, true
+}
+
+// textAtUntil returns what had been written of a line at Query.Until, if the line had begun but not ended by then.
+// It leaves the marks of the last piece loaded.
+func (f *lineFilter) textAtUntil(l *logfile.Line) (text []byte, isPartial bool) {
+	length, wasEnded := int64(0), true
+	for _, p := range l.Pieces() {
+		f.loadMarks(p.File)
+		if wasEnded {
+			length += min(max(f.cutoff-p.Offset, 0), p.Length)
+			wasEnded = p.Offset+p.Length < f.cutoff
+		}
+	}
+	return l.Text[:min(int(length), len(l.Text))], length > 0 && (l.IsPartial || !wasEnded)
 }
 
 // reader reads the matching lines of a source in batches. Between batches, it holds no open file and no marks.
@@ -177,23 +209,16 @@ type reader struct {
 	lines  *logfile.Reader
 	// buffered holds the lines that have been read but not yet yielded.
 	buffered []Line
-	isDone   bool
+	// batch is the array of buffered from its start, which the next batch reuses.
+	batch []Line
+	// remaining is how many more matching lines may be read.
+	remaining int
+	isDone    bool
 }
 
-// newReader returns a reader positioned where matching lines may start, or nil if the log does not exist.
-func (l *Logs) newReader(number int, s *file, q *Query) (*reader, error) {
-	h, err := s.open()
-	if h == nil {
-		return nil, err
-	}
-	return &reader{
-		log:     s,
-		history: h,
-		number:  number,
-		logs:    l,
-		q:       q,
-		lines:   h.Reader(startPosition(h, l.Marks.Read(s.paths...), q.Since)),
-	}, nil
+// newReaderAt returns a reader for the matching lines of a log from a position on.
+func (l *Logs) newReaderAt(number int, log *file, h *logfile.History, at logfile.Position, q *Query) *reader {
+	return &reader{log: log, history: h, number: number, logs: l, q: q, lines: h.Reader(at), remaining: math.MaxInt}
 }
 
 // startPosition returns a position before which all lines are older than since.
@@ -215,7 +240,7 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 		}
 		marks := all[files[i].ID]
 		if len(marks) == 0 {
-			return logfile.Position{File: files[i].ID}
+			return lineStart(h, logfile.Position{File: files[i].ID})
 		}
 		if marks[len(marks)-1].Time.Before(since) && i > 0 && begins(files[i-1].ID) {
 			continue
@@ -229,10 +254,10 @@ func startPosition(h *logfile.History, all map[uint64][]logfile.Mark, since time
 	return logfile.Position{}
 }
 
-// lineStart returns the start of the line that contains a position, or of the preceding line.
+// lineStart returns the start of the line that contains a position, which may be in an older file.
 func lineStart(h *logfile.History, at logfile.Position) logfile.Position {
-	for l, err := range h.LinesBack(logfile.Span{To: at}) {
-		if err == nil && l.File == at.File {
+	for l, err := range h.LinesBack(logfile.Span{To: logfile.Position{File: at.File, Offset: at.Offset + 1}}) {
+		if err == nil && (l.LastPiece().File == at.File || l.IsPartial) {
 			return l.Position
 		}
 		break
@@ -256,7 +281,7 @@ func (r *reader) peek(ctx context.Context, budget int) (*Line, error) {
 // fill reads the next batch of matching lines, up to about the given number of bytes.
 func (r *reader) fill(ctx context.Context, budget int) error {
 	f := r.logs.newFilter(r.log, r.history, r.q)
-	r.buffered = nil
+	r.buffered = r.batch[:0]
 	r.isDone = true
 	seen := 0
 	for l, err := range r.lines.Lines() {
@@ -268,15 +293,17 @@ func (r *reader) fill(ctx context.Context, budget int) error {
 		if seen%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if budget <= 0 {
-			r.isDone = false
+		if budget <= 0 || r.remaining == 0 {
+			r.isDone = r.remaining == 0
 			break
 		}
 		if line, wanted := f.convert(l); wanted {
 			r.buffered = append(r.buffered, line)
-			budget -= len(line.Text) + lineOverhead
+			r.remaining--
+			budget -= sizeOf(line)
 		}
 	}
+	r.batch = r.buffered
 	if r.number >= maxDecompressors {
 		r.lines.Release()
 	}

@@ -23,7 +23,7 @@ func newCheckFuncs(q Request) (tryCheck func() error, blockingCheck func(context
 	case process.CheckHTTP:
 		return alwaysWouldBlock, newHTTPCheckFunc(q.Check.Target, q.Headers)
 	case process.CheckCommand:
-		return alwaysWouldBlock, (&command{run: q.Run}).wait
+		return alwaysWouldBlock, (&command{run: q.Run, execError: q.ExecError}).wait
 	}
 	return func() error { return fmt.Errorf("%w: %s", ErrNotPerformed, q.Check) }, nil
 }

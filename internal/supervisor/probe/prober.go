@@ -38,6 +38,10 @@ type Request struct {
 	Headers []process.Header
 	// Run starts the command of a check of the kind CheckCommand.
 	Run Runner
+	// ExecError, unless it is nil, returns why the last child of Run has exited without executing the command, or nil.
+	ExecError func() error
+	// Delay postpones the first attempt.
+	Delay time.Duration
 	// Period is the interval of an alive check. A Period of 0 makes the check a ready check.
 	Period time.Duration
 	// Timeout limits each single attempt.
@@ -88,7 +92,7 @@ func New() *Prober {
 // nil, and only if the previous check did not succeed too. Errors have a short text for users, such as
 // "refused", "HTTP status 503", "exit status 1" or "no answer within 3 s".
 func (p *Prober) Start(q Request, onResult func(error)) *Task {
-	t := &Task{request: q, onResult: onResult, prober: p, startedAt: time.Now()}
+	t := &Task{request: q, onResult: onResult, prober: p, startedAt: time.Now().Add(q.Delay)}
 	t.ctx, t.cancel = context.WithCancel(p.ctx)
 	t.tryCheck, t.blockingCheck = newCheckFuncs(q)
 	if q.Period > 0 {

@@ -52,7 +52,8 @@ func (t *Task) runBlockingCheck() {
 	ctx, cancel := t.withTimeout()
 	defer cancel()
 	err := t.blockingCheck(ctx)
-	if err == context.DeadlineExceeded || err != nil && context.Cause(ctx) == errTimedOut {
+	isLate := err == context.DeadlineExceeded || err != nil && context.Cause(ctx) == errTimedOut
+	if isLate && !errors.Is(err, ErrNotPerformed) {
 		err = fmt.Errorf("no response within %g s", timeout.Seconds())
 	}
 	t.handleResult(err)

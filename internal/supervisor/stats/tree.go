@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"os"
 	"slices"
 	"strconv"
@@ -157,42 +158,38 @@ func childrenOf(root string, pid, threads int) (children []int) {
 	return children
 }
 
-// Resident returns the resident memory in bytes of each process together with its descendants. Processes that
-// have exited are omitted.
-func Resident(pids []int) (map[int]int64, error) {
-	all, err := readFamilies("/proc", pids, nil)
-	if err != nil {
-		return nil, err
-	}
-	sizes := make(map[int]int64, len(pids))
-	for _, pid := range pids {
-		if use, up := all.totalUsage(pid); up {
-			sizes[pid] = int64(use.resident)
-		}
-	}
-	return sizes, nil
-}
-
 // totalUsage returns the summed usage of a process and all its descendants.
 func (t tree) totalUsage(pid int) (process, bool) {
-	head, found := t.processes[pid]
-	if !found {
-		return process{}, false
-	}
-	// The scan of /proc is not atomic, so a reused pid may look like a child or even form a cycle.
-	seen := map[int]bool{pid: true}
-	for open := t.children[pid]; len(open) > 0; {
-		child := open[len(open)-1]
-		open = open[:len(open)-1]
+	total, found := t.processes[pid]
+	for child := range t.descendants(pid) {
 		use := t.processes[child]
-		if seen[child] || use.start < head.start {
-			continue
-		}
-		seen[child] = true
-		head.cpuSeconds += use.cpuSeconds
-		head.childCPUSeconds += use.childCPUSeconds
-		head.resident += use.resident
-		open = append(open[:len(open):len(open)], t.children[child]...)
+		total.cpuSeconds += use.cpuSeconds
+		total.childCPUSeconds += use.childCPUSeconds
+		total.resident += use.resident
 	}
-	return head, true
+	return total, found
+}
+
+// descendants yields the pids of the descendants of a process. It yields none if the tree lacks the process.
+func (t tree) descendants(pid int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		head, found := t.processes[pid]
+		if !found {
+			return
+		}
+		// The scan of /proc is not atomic, so a reused pid may look like a child or even form a cycle.
+		seen := map[int]bool{pid: true}
+		for open := t.children[pid]; len(open) > 0; {
+			child := open[len(open)-1]
+			open = open[:len(open)-1]
+			if seen[child] || t.processes[child].start < head.start {
+				continue
+			}
+			seen[child] = true
+			if !yield(child) {
+				return
+			}
+			open = append(open[:len(open):len(open)], t.children[child]...)
+		}
+	}
 }

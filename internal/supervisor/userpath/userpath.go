@@ -45,7 +45,7 @@ func (p Paths) userName() string {
 // Socket returns the socket of the user's event listeners.
 func (p Paths) Socket() string { return p.prefix + SocketPrefix + p.userName() + ".sock" }
 
-// NumberedSocket returns the name that earlier releases gave the socket.
+// NumberedSocket returns the name that earlier releases gave the socket. Processes that they started still use it.
 func (p Paths) NumberedSocket() string {
 	return p.prefix + SocketPrefix + strconv.Itoa(p.UID) + ".sock"
 }

@@ -127,7 +127,7 @@ func (d *Daemon) Stop() {
 	d.CheckClean()
 }
 
-// Kill kills the daemon but not its programs, and waits until it has exited.
+// Kill kills only the daemon, and waits until it has exited. Its watchdog then stops the programs that fail over.
 func (d *Daemon) Kill() {
 	d.T.Helper()
 	d.Cmd.Process.Kill() // An error means that the daemon has already exited.

@@ -222,7 +222,10 @@ alive() {
 dead() { ! alive "$1"; }
 live() {
 	local f
-	for f in "$d"/live/*; do alive "${f##*/}" && echo "$(<"$f")"; done | grep -E "^${1:-[^ ]+}(_[0-9]+)? " | sort -V
+	# The file of a dead probe is removed, because a busy machine gives its pid to another process within a minute.
+	for f in "$d"/live/*; do
+		if alive "${f##*/}"; then echo "$(<"$f")"; elif [ -e "$f" ]; then rm -f "$f"; fi
+	done | grep -E "^${1:-[^ ]+}(_[0-9]+)? " | sort -V
 }
 # no_late_probe fails while a probe is older than startsecs, so that it counts as RUNNING, and still waits for a processor to get ready.
 no_late_probe() {

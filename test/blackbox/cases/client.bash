@@ -125,7 +125,7 @@ nginx_with() {
 	daemons+=($!)
 	soon curl -s "http://127.0.0.1:$1/" || untried "nginx does not start"
 }
-# sso PORT: nginx with auth_request before host 1. It calls from 127.0.0.2. The cookie "who" stands for a session at the provider: ann, dev or guest.
+# sso PORT: nginx with auth_request before host 1. It calls from 127.0.0.2, with the secret "sesame". The cookie "who" stands for a session at the provider: ann, dev or guest.
 sso() {
 	mkdir -p "$d/nginx"
 	cat >"$d/nginx/n.conf" <<-X
@@ -139,7 +139,7 @@ sso() {
 		    location = /auth { internal; proxy_pass http://127.0.0.1:$(($1 + 1)); proxy_pass_request_body off; proxy_set_header Content-Length ""; }
 		    location / {
 		      auth_request /auth; auth_request_set \$u \$upstream_http_remote_user; auth_request_set \$g \$upstream_http_remote_groups;
-		      proxy_set_header Remote-User \$u; proxy_set_header Remote-Groups \$g;
+		      proxy_set_header Remote-User \$u; proxy_set_header Remote-Groups \$g; proxy_set_header Proxy-Secret sesame;
 		      proxy_set_header Host \$http_host; proxy_set_header X-Forwarded-For \$proxy_add_x_forwarded_for;
 		      proxy_bind 127.0.0.2; proxy_pass http://127.0.0.1:$((port + 1));
 		    }

@@ -46,11 +46,10 @@ takes_over() {
 	[ ! -e "$d/flags/overlaps" ] || wrong "$(head -n 1 "$d/flags/overlaps") has started beside another program"
 }
 
-# change_to FORM NAME [NODES]: applies that program, and requires that it takes over without a warning.
+# change_to FORM NAME [NODES]: applies that program, and requires that it takes over.
 change_to() {
 	define "$@"
 	must 0 sv 1 apply --yes --soak 1 "$d/set"
-	[[ $said != *"beside its successor"* ]] || wrong "a false warning: $said"
 	takes_over "$current"
 }
 

@@ -248,6 +248,12 @@ class Host:
         self.machine.power_off()
         self.daemon.wait()
         sh(f"find {self.disk}.run {self.disk}.shm -mindepth 1 -delete")
+        # All hosts share one boot ID and one process 1, so the next daemon would take this for a crash, and keep the
+        # stops. The file is changed in place, because the disk may be full.
+        with contextlib.suppress(OSError), open(f"{self.state}/children", "r+b") as children:
+            header = children.readline()
+            children.seek(0)
+            children.write(header.replace(b'"init_started"', b'"init_unknown"'))
 
     def kill(self) -> None:
         """Kills only the daemon."""

@@ -135,7 +135,7 @@ func newOtherVersion(w *world, place *host) *otherVersion {
 	report := reportOf(w, trust, w.nodes[0])
 	for key, value := range map[string]string{
 		"identity": `{"identifier":"` + place.identifier + `","nick":"` + place.name + `","host":"127.0.0.1","port":` + place.Port + `,"colour":"blue"}`,
-		"epoch":    `"other"`, "seq": "0", "moon": `{"phase":[1,2,3]}`, "modes": `{"state":1,"term":0,"colour":3}`, "processes": "[]",
+		"epoch":    `"other"`, "seq": "0", "moon": `{"phase":[1,2,3]}`, "modes": `{"state":1,"term":0,"protocol":99,"colour":3}`, "processes": "[]",
 	} {
 		report[key] = json.RawMessage(value)
 	}

@@ -3,7 +3,7 @@
 Each episode begins with the cluster at rest. The invariants of the other rounds hold too, and these hold during it:
 
     spread     After a power cut, the replicas do not all share one host.
-    members    A node names the members that are missing. A removed host stays removed until `undrain`.
+    members    A node names the members that are missing. A removed host stays removed until it joins again.
     no veto    A dead or sick host does not prevent a deploy on the others, and neither does an exclusive program.
     steady     A link that comes and goes moves no replica back and forth.
 
@@ -91,9 +91,9 @@ def both_sides(game: Game, tag: str) -> None:
 
 
 def clock_then_split(game: Game, tag: str) -> None:
-    """A host gets a command while its clock is two hours ahead. The clock is corrected, and then the network splits."""
+    """A host gets a command while its clock is four hours ahead. The clock is corrected, and then the network splits."""
     world, target = game.world, game.draw_target([0])
-    with wrong_clock(world, target._replace(clock_error=7200)):
+    with wrong_clock(world, target):
         world.operator.execute(Command("secret", target.host, tag))
     world.settle()
     both_sides(game, tag)
@@ -203,7 +203,7 @@ def remove(game: Game, tag: str) -> None:
     world.operator.execute(game.draw_command(others, tag))
     if soon(10, lambda: world.founder.sees(len(world.hosts)), 1):
         raise Violation(f"members: the removed {host} has returned by itself")
-    host.must(f"undrain {host}")
+    host.join(world.founder.token()).checked(f"{host}: join")
 
 
 EPISODES: dict[str, Callable[[Game, str], None]] = {

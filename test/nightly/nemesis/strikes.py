@@ -38,7 +38,7 @@ class Target(NamedTuple):
     host: Host
     peer: Host  # the other end of a link
     boots: list[tuple[Host, int]] = []  # all hosts in the order of their return, with the pause after each
-    clock_error: int = 7200  # the seconds by which a clock is ahead
+    clock_error: int = 4 * 3600  # the seconds by which a clock is ahead; a smaller error may pause the job
 
 
 Fault = Callable[[World, Target], contextlib.AbstractContextManager[None]]

@@ -22,7 +22,7 @@ func TestCgroupLimits(t *testing.T) {
 		}
 		return strings.TrimSpace(string(data))
 	}
-	h := newHost(t, reporter("a", "hello", "memory_max=3GB", "cpu_max=150%%", "pids_max=20"))
+	h := newHost(t, reporter("a", "hello", "memory_max=3GB", "memory_high=2GB", "cpu_max=150%%", "pids_max=20"))
 	d := h.Start()
 	awaitLine(h, "a.log") // The child joins its cgroup before it becomes the program.
 	pid := awaitState(h, "a", "RUNNING").PID
@@ -43,7 +43,7 @@ func TestCgroupLimits(t *testing.T) {
 	h.MustCall(&problems, "ops.doctor")
 	text := fmt.Sprint(problems)
 	if strings.Contains(text, "runs without") != lacksMemory ||
-		strings.Contains(text, "without memory_max, because") != lacksMemory ||
+		strings.Contains(text, "without memory_high, because") != lacksMemory ||
 		strings.Contains(text, "cgroup_enable=memory") != lacksMemory {
 		t.Errorf("the kernel lacks the memory controller: %t; doctor says %s", lacksMemory, text)
 	}

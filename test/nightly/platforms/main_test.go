@@ -22,7 +22,7 @@ import (
 const timeout = 90 * time.Second
 
 func TestMain(m *testing.M) {
-	fakeprog.Dispatch(map[string]fakeprog.Role{"refuse": execWithFilter})
+	fakeprog.Dispatch(map[string]fakeprog.Role{"refuse": execWithFilter, "count": countQuickly})
 	os.Exit(m.Run())
 }
 

@@ -13,7 +13,7 @@ var levels = []struct {
 }{
 	{name: "the libraries", folders: []string{"lib", "rpc", "rules"}},
 	{name: "the core", folders: []string{
-		"process", "config", "supervisor", "cluster", "access", "state", "api", "rest", "frontend", "daemon",
+		"process", "intent", "config", "supervisor", "cluster", "access", "state", "api", "rest", "frontend", "daemon",
 	}},
 	{name: "the extensions", folders: []string{"apps", "operate"}},
 	{name: "the commands", folders: []string{"cli", "ctl", "supvisors", "supervisorctl", "examples"}},

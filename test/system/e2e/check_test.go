@@ -111,7 +111,7 @@ func TestCheckOfQuorum(t *testing.T) {
 		{three, "", ""},
 		{"", "", "warning: " + section + "one is the only voter"},
 		{"core_identifiers=two,127.0.0.1:@PORT@,one\n", "", "warning: " + section + "the number of voters is even .one, two."},
-		{"join=192.0.2.1\n", "", "error: " + section + "the partition_policy QUORUM needs voters"},
+		{"join=192.0.2.1\n", "", "error: " + section + "exclusive programs need voters"},
 		{three, "stopwaitsecs=6\n", ""},
 		{three, "stopwaitsecs=7\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 7 s is longer than .* has 6 s"},
 		{three, "stopwaitsecs=10\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 10 s is longer than .* has 2 s"},

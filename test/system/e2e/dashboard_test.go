@@ -90,7 +90,7 @@ func (p *page) listen(watching string) {
 		for event := ""; lines.Scan(); {
 			if name, ok := strings.CutPrefix(lines.Text(), "event: "); ok {
 				event = name
-			} else if data, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
+			} else if data, ok := strings.CutPrefix(lines.Text(), "data: "); ok && event != "heartbeat" {
 				select {
 				case p.events <- [2]string{event, data}:
 				case <-ctx.Done():

@@ -28,7 +28,7 @@ func TestDuplicatesUnderQuorum(t *testing.T) {
 	c.Nodes[0].AwaitLog("spawned: 'only'", 1)
 	c.Nodes[1].MustCall(nil, "supervisor.startProcess", "app:only")
 
-	const want = "it runs more than once in spite of QUORUM: on node1, node2"
+	const want = "it is exclusive, but runs more than once: on node1, node2"
 	for i, n := range c.Nodes {
 		n.Until(fmt.Sprintf("doctor on node%d says %q", i+1, want), func() bool {
 			var problems []doctor.Problem

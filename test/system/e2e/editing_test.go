@@ -85,14 +85,14 @@ func TestEditAndUndo(t *testing.T) {
 	e.Write("conf.d/more.conf", "[program:unplanned]\ncommand=/bin/cat\n[program:broken]\n")
 	e.Until("both run", func() bool { return e.pid("cat") != 0 && e.pid("other") != 0 })
 	cat, other, s := e.pid("cat"), e.pid("other"), e.section("ada", "cat")
-	text := strings.Replace(s.Parts[0].Text, "/bin/cat ; grün", "/bin/cat -u ; grün", 1)
+	text := strings.Replace(s.Parts[0].Text, "/bin/cat ; gr\ufffdn", "/bin/cat -u ; grün", 1)
 	var p edit.Preview
 	e.must(e.as("ada", &p, "check", "cat", "write", s.Version, text))
 	if s.Parts[0].Line != 2 || !p.Valid || len(p.Steps) != 1 || p.Steps[0].Action != "restart" || !p.Steps[0].Starts || !slices.Equal(p.Steps[0].Options, []string{"command"}) || e.Read("real") != catFile {
 		t.Fatalf("%+v\n%+v", s, p)
 	}
 	e.must(e.as("ada", nil, "write", "cat", s.Version, text))
-	if got := e.Read("real"); got != strings.Replace(catFile, "cat ;", "cat -u ;", 1) {
+	if got := e.Read("real"); got != strings.Replace(catFile, "cat ; gr\xfcn", "cat -u ; grün", 1) {
 		t.Errorf("%q", got)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode() != 0o640 || os.Geteuid() == 0 && info.Sys().(*syscall.Stat_t).Gid != 34 {
@@ -153,7 +153,7 @@ func TestEditRefusals(t *testing.T) {
 	const good = "[program:cat]\ncommand=/bin/cat -u\n"
 	version := e.section("ada", "cat").Version
 	for _, user := range []string{"rita", "otto"} {
-		if s := e.section(user, "cat"); s.Version != "" || s.Parts[0].Text != "[program:cat]\ncommand=/bin/cat ; grün\nenvironment=***\n    ***\n;environment=***\n" {
+		if s := e.section(user, "cat"); s.Version != "" || s.Parts[0].Text != "[program:cat]\ncommand=/bin/cat ; gr\ufffdn\nenvironment=***\n    ***\n;environment=***\n" {
 			t.Errorf("%s sees %+v", user, s)
 		}
 		e.refuses(user, "role admin", "write", "cat", version, good)

@@ -162,7 +162,7 @@ func TestFreezeSurvivesRestart(t *testing.T) {
 func TestStopOfJobBelongsToCluster(t *testing.T) {
 	t.Parallel()
 	c := startPolicyCluster(t, 3, "QUORUM", "command=true\n[program:job]\ncommand=true\nschedule=@every 100d\n[group:db]\nprograms=db,job\n")
-	const stopped = "a user has stopped the job in the whole cluster"
+	const stopped = "a user has paused the job in the whole cluster"
 	c.Nodes[2].MustCall(nil, "supervisor.stopProcess", "db:job")
 	for _, node := range c.Nodes {
 		awaitAnswer(node, "ops.why", []any{"db:job"}, stopped)

@@ -22,6 +22,8 @@ type guide struct {
 	demoHeading string
 	// securedHeading begins the second part, which lasts until the end of the page.
 	securedHeading string
+	// isBehindNAT is true if the whole second part uses the hosts' public addresses.
+	isBehindNAT bool
 }
 
 var guides = []guide{
@@ -31,6 +33,7 @@ var guides = []guide{
 		page:           "operate/monitoring.md",
 		demoHeading:    "\n## Read the metrics\n",
 		securedHeading: "\n## Scrape a secured cluster\n",
+		isBehindNAT:    true,
 	},
 }
 
@@ -151,7 +154,7 @@ func newMachineBehindNAT(t *testing.T, router machine) machine {
 }
 
 // TestGuidesWithSecuredCluster plays the rest of each guide with the cluster of docs/start/first-app.md, on a laptop
-// that reaches the hosts only by public addresses, as in a cloud.
+// in the hosts' network, and on one that reaches the hosts only by public addresses, as in a cloud.
 func TestGuidesWithSecuredCluster(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "jq", "openssl", "socat",
@@ -178,7 +181,17 @@ func TestGuidesWithSecuredCluster(t *testing.T) {
 	for _, g := range guides {
 		_, text := g.readParts(t)
 		// The machines have no SSH server.
-		outside.playGuide(strings.ReplaceAll(text, "ssh 203.0.113.1 sudo", strings.Join(host1.Wrapper, " ")))
+		text = regexp.MustCompile(`ssh \S+ sudo`).ReplaceAllLiteralString(text, strings.Join(host1.Wrapper, " "))
+		if g.isBehindNAT {
+			outside.playGuide(text)
+			continue
+		}
+		direct, behindNAT, found := strings.Cut(text, "\n## A host behind NAT\n")
+		laptop.playGuide(direct)
+		if found {
+			outside.sh("cp %s %s .", laptop.Path("ca.crt"), laptop.Path("header"))
+			outside.playGuide(behindNAT)
+		}
 	}
 
 	// Only a Prometheus in the hosts' network reaches the replicas.

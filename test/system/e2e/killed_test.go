@@ -53,8 +53,14 @@ autorestart=true
 			}
 		}
 	}
+	// On a busy machine, all those kills may have come before the first start of a program.
 	r := h.Start()
+	_ = h.Call(nil, "supervisor.startProcess", "only:0", false)
+	awaitRunning(h, "only:0")
+	r.Kill()
+	r = h.Start()
 	for i := range 6 {
+		_ = h.Call(nil, "supervisor.startProcess", fmt.Sprint("only:", i), false) // A kill may have followed its stop.
 		awaitRunning(h, fmt.Sprint("only:", i))
 	}
 	r.Stop()

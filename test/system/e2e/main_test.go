@@ -20,8 +20,8 @@ import (
 func TestMain(m *testing.M) {
 	fakeprog.Dispatch(map[string]fakeprog.Role{"refused": execOnOldKernel})
 	switch {
-	case len(os.Args) > 1 && os.Args[1] == fence.WatchdogCommand: // The watchdog gets none of the daemon's variables.
-		entrypoint.Main()
+	case len(os.Args) > 1 && (os.Args[1] == fence.WatchdogCommand || os.Args[1] == fence.FailoverCommand):
+		entrypoint.Main() // A watchdog gets none of the daemon's variables.
 	case daemontest.IsDaemon():
 		go dumpGoroutinesOnSignal()
 		if os.Getenv(withTrial) != "" && os.Args[1] != "check" {

@@ -122,7 +122,7 @@ func TestClusterWithUsersAndNoSecret(t *testing.T) {
 	second.Stop()
 }
 
-// TestOrdersAreAuthorized checks the node that carries an order out, because the sender may run an earlier release.
+// TestOrdersAreAuthorized checks the node that carries an order out, because the sender may have allowed too much.
 func TestOrdersAreAuthorized(t *testing.T) {
 	t.Parallel()
 	const secret = "0123456789abcdef"

@@ -120,10 +120,16 @@ func (v visitor) ask(t *testing.T, verb, url, kind, body string) (status int, te
 	return resp.StatusCode, string(data)
 }
 
-// readAccessPage returns the page of the manual that has the configurations for reverse proxies.
-func readAccessPage(t *testing.T) string {
+// The pages with the configurations of a node behind a reverse proxy, and of nginx.
+const (
+	accessPage   = "docs/cluster/access.md"
+	proxyExample = "examples/proxy/README.md"
+)
+
+// readPage returns a page, whose path starts at the root of the repository.
+func readPage(t *testing.T, path string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/cluster/access.md")
+	page, err := os.ReadFile("../../../" + path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,18 +147,18 @@ func textUnderHeading(t *testing.T, page, heading string) string {
 	return text
 }
 
-// configurationsIn returns the configurations of the daemon and of nginx in a part of docs/cluster/access.md.
+// configurationsIn returns the configurations of the daemon and of nginx in a part of a page.
 func configurationsIn(text string) []string {
 	return regexp.MustCompile("(?m)^```ini\n(?:.+\n)+|(?:(?:^    .*\n)+\n?)+").FindAllString(text, -1)
 }
 
-// The configurations of docs/cluster/access.md do what it says.
+// The configurations of examples/proxy do what it says.
 func TestProxyAsPrinted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page := readAccessPage(t)
-	var blocks []string
-	for _, heading := range []string{"Reverse proxy", "At the root of a site", "Under a path prefix"} {
+	page := readPage(t, proxyExample)
+	blocks := configurationsIn(textUnderHeading(t, readPage(t, accessPage), "Reverse proxy"))
+	for _, heading := range []string{"At the root of a site", "Under a path prefix"} {
 		blocks = append(blocks, configurationsIn(textUnderHeading(t, page, heading))...)
 	}
 	if len(blocks) != 3 {

@@ -22,17 +22,18 @@ const (
 	proxiedApp     = "[app:shop]\npath=@DIR@/shop\nuser=root\n[program:web]\ncommand=cat\nreplicas=0\n"
 )
 
-// TestClientThroughRecipes runs every kind of command through each configuration of docs/cluster/access.md.
+// TestClientThroughRecipes runs every kind of command through each configuration of examples/proxy.
 func TestClientThroughRecipes(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page := readAccessPage(t)
+	page := readPage(t, proxyExample)
 	blocksUnder := func(heading string) []string { return configurationsIn(textUnderHeading(t, page, heading)) }
-	signOn, listenTLS := blocksUnder("Single sign-on"), blocksUnder("TLS and supervisorctl")[0]
+	listenTLS := blocksUnder("TLS")[0]
+	proxyLogin := configurationsIn(textUnderHeading(t, readPage(t, accessPage), "Single sign-on"))[0]
 	recipes := map[string]struct{ server, prefix, section string }{
 		"root":    {server: blocksUnder("At the root of a site")[0]},
 		"prefix":  {server: blocksUnder("Under a path prefix")[0], prefix: "/node1"},
-		"sign-on": {server: signOn[1], section: signOn[0]},
+		"sign-on": {server: blocksUnder("Single sign-on")[0], section: proxyLogin},
 	}
 	if n := strings.Count(page, "server {"); n != len(recipes) {
 		t.Fatalf("the page has %d recipes, and the test knows %d", n, len(recipes))

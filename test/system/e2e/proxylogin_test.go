@@ -29,12 +29,13 @@ func serveIdentity(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestSingleSignOnAsPrinted runs both single sign-on recipes of docs/cluster/access.md. The running daemon loads their
+// TestSingleSignOnAsPrinted runs both single sign-on recipes of examples/proxy. The running daemon loads their
 // configuration with reread.
 func TestSingleSignOnAsPrinted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	section := textUnderHeading(t, readAccessPage(t), "Single sign-on")
+	section := textUnderHeading(t, readPage(t, accessPage), "Single sign-on") +
+		textUnderHeading(t, readPage(t, proxyExample), "Single sign-on")
 	blocks := configurationsIn(section)
 	authelia := blocks[1]
 	for _, row := range regexp.MustCompile("\\| `(.+)` \\| `(.+)` \\|").FindAllStringSubmatch(section, -1) {

@@ -24,6 +24,7 @@ func TestDoctorRecognizesPythonNode(t *testing.T) {
 	c.Until("doctor names the Python node", func() bool {
 		return hasProblem(ours.Host, doctor.Versions, doctor.Error, "node2 runs the Python Supervisor")
 	})
+	ours.AwaitLog("node2 runs the Python Supervisor, so this node forms no cluster", 1)
 	ours.Stop()
 	peer.Kill()
 }

@@ -233,31 +233,38 @@ func TestThreeHosts(t *testing.T) {
 	}
 }
 
-// TestReadmePrograms forms a cluster as the README says. The comment after each command names its hosts.
+// TestReadmePrograms forms a cluster as the README says, and gives it the README's secret and set. The comment after
+// each command for the cluster names its hosts.
 func TestReadmePrograms(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip")
-	_, text := splitPage(t, "../README.md", "\n## Run your programs on three hosts\n")
-	found := regexp.MustCompile("```ini\n([^`]+)```\n\n((?:    sudo .+\n)+)((?:    # .+\n)+)").FindStringSubmatch(text)
-	if found == nil {
+	programs, hosts := splitPage(t, "../README.md", "\n## Use real hosts\n")
+	set := regexp.MustCompile("```ini\n([^`]+)```[^`]+`…`[^`]+```console\n([^`]+)").FindStringSubmatch(programs)
+	if set == nil {
 		t.Fatal("the README lacks a program with commands after it")
 	}
 	machines := newTutorialMachines(t)
 	for _, name := range tutorialHosts {
 		machines[name].installPackage()
 	}
-	machines["host1"].sh("mkdir programs")
-	machines["host1"].Write("programs/worker.conf", found[1])
 	var output string
-	for line := range strings.Lines(found[2]) {
-		command, comment, _ := strings.Cut(line, "#")
-		token := regexp.MustCompile(`svj_\S+`).FindString(output)
-		command = strings.NewReplacer("sudo ", "", "svj_…", token, "apply", "apply --soak 1").Replace(command)
-		for _, name := range regexp.MustCompile(`host\d`).FindAllString(comment, -1) {
+	for _, line := range regexp.MustCompile(`(?m)^    sudo (.+)#(.+)`).FindAllStringSubmatch(hosts, -1) {
+		command := strings.Replace(line[1], "svj_…", regexp.MustCompile(`svj_\S+`).FindString(output), 1)
+		for _, name := range regexp.MustCompile(`host\d`).FindAllString(line[2], -1) {
 			output = machines[name].sh("%s", command)
 		}
 	}
-	machines["host3"].awaitScreen("supervisorctl apps", strings.ReplaceAll(found[3], "    # ", ""))
+	host1 := machines["host1"]
+	host1.sh("mkdir programs")
+	host1.Write("programs/mailer.conf", set[1])
+	adapt := strings.NewReplacer("ctl apply", "supervisorctl apply --soak 1", "ctl", "supervisorctl").Replace
+	for _, line := range regexp.MustCompile(`(?m)^\$ (.*\bctl .+)`).FindAllStringSubmatch(set[2], -1) {
+		output += host1.sh("%s", adapt(line[1]))
+	}
+	if !strings.Contains(output, " | migrating ***\n") {
+		t.Errorf("the migration has not run with the secret:\n%s", output)
+	}
+	machines["host3"].awaitScreen("supervisorctl apps", "mailer: ok\n  mailer  2/2  healthy  on host1 and host2, 3 MB\n")
 }
 
 // TestReadmeApp deploys the README's app file to the server of docs/start/first-app.md, and rolls it back.

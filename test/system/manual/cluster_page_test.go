@@ -18,12 +18,12 @@ func TestClusterTutorial(t *testing.T) {
 	s.NotRoot(t)
 	for _, title := range []string{
 		"Start three daemons", "Form the cluster", "Run two replicas", "Lose a node", "Bring the node back",
-		"Start programs in order", "Add a step with rules",
+		"Start programs in order", "Run a migration",
 	} {
 		s.Play(t, title)
 	}
 	if out, err := s.Run("supervisorctl -c node3.conf doctor"); err != nil {
-		t.Errorf("doctor objects to the tutorial's programs and rules: %v\n%s", err, out)
+		t.Errorf("doctor objects to the tutorial's programs: %v\n%s", err, out)
 	}
 	s.Play(t, "Stop the cluster")
 	s.End(t)

@@ -9,16 +9,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/lib/build"
 	"github.com/supvisors/supvisors/internal/lib/cmdline/subcommand"
 )
 
-// manual returns the pages of the manual, of the examples and for contributors by their paths.
+// manual returns the pages of the manual, of the examples and for contributors, and the changelog, by their paths.
 func manual(t *testing.T) map[string]string {
 	t.Helper()
 	pages := map[string]string{}
 	for _, pattern := range []string{
 		"README.md", "docs/*.md", "docs/*/*.md", "docs/*/*/*.md", "examples/README.md", "examples/*/README.md",
-		"contributing/*.md",
+		"contributing/*.md", "CHANGELOG.md",
 	} {
 		found, err := filepath.Glob("../../../" + pattern)
 		if err != nil || found == nil {
@@ -95,6 +96,19 @@ func TestOnlyUpgradesNameReleases(t *testing.T) {
 		found := oldRelease.FindAllString(page, -1)
 		if isUpgrades := path == "../../../docs/cluster/upgrades.md"; isManual && isUpgrades != (found != nil) {
 			t.Errorf("%s names the releases %q; only the page on upgrades should name any", path, found)
+		}
+	}
+}
+
+// TestPagesNameThePreviousRelease fails if a new release leaves the changelog or the page on upgrades behind.
+func TestPagesNameThePreviousRelease(t *testing.T) {
+	pages := manual(t)
+	for path, want := range map[string]string{
+		"CHANGELOG.md":             "\n## " + build.Previous + "\n\nThis release is commit ",
+		"docs/cluster/upgrades.md": "the previous release, which is now " + build.Previous + "*",
+	} {
+		if !strings.Contains(pages["../../../"+path], want) {
+			t.Errorf("%s lacks %q", path, want)
 		}
 	}
 }

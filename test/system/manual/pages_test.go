@@ -103,6 +103,12 @@ func TestBlocks(t *testing.T) {
 				checkAppFile(t, page, text)
 				continue
 			}
+			var flags config.Flags
+			if strings.Contains(text, "[program:") && strings.Contains(text, "prepare_once") {
+				set := setSite{Name: "shop", Dir: t.TempDir(), IsNew: true}
+				write(t, filepath.Join(set.Dir, "shop.conf"), text)
+				flags.Site, text = set, "[supervisord]\nfleet=true\n"
+			}
 			if !strings.Contains(text, "[supervisord]") {
 				text = "[supervisord]\n" + text
 			}
@@ -112,7 +118,7 @@ func TestBlocks(t *testing.T) {
 			write(t, secret, "secret\n")
 			file := filepath.Join(dir, "supervisord.conf")
 			write(t, file, strings.ReplaceAll(text, "/etc/supervisor/proxy.secret", secret))
-			cfg, err := config.Load(file, config.Flags{}, nil)
+			cfg, err := config.Load(file, flags, nil)
 			if err != nil {
 				t.Errorf("%s: %v in\n%s", page, err, text)
 				continue
@@ -134,6 +140,13 @@ func TestBlocks(t *testing.T) {
 		t.Errorf("only %d blocks were found", found)
 	}
 }
+
+// setSite is the config.Site of a node that has one set.
+type setSite config.Set
+
+func (setSite) Nick(*config.Config) string             { return "host1" }
+func (s setSite) Sets(*config.Config) []config.Set     { return []config.Set{config.Set(s)} }
+func (setSite) Apps(*config.Config) []config.AppSource { return nil }
 
 // checkAppFile fails the test if an app file of a page has an error or an unknown option.
 func checkAppFile(t *testing.T, page, text string) {

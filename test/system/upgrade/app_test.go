@@ -34,12 +34,7 @@ schedule=@every 2s
 
 // TestUpgradeWithApp upgrades a cluster that "cluster init" has formed, and operates its app through a saved login.
 func TestUpgradeWithApp(t *testing.T) {
-	startFromEach(t, testUpgradeWithApp,
-		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains,
-		releaseWithApps)
-}
-
-func testUpgradeWithApp(t *testing.T, released string) {
+	released := buildRelease(t, previousRelease)
 	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")
@@ -65,6 +60,10 @@ func testUpgradeWithApp(t *testing.T, released string) {
 	c.Nodes[2].MustCall(nil, "ops.secret_set", "shop", "KEY", "second-secret")
 	c.ctl(oldCtl, 2, "deploy", c.writeApp("v3"), "--soak", "0")
 	c.awaitApp("v3 second-secret", running...)
+
+	t.Log("a node goes back to the release, and forward again")
+	c.upgradeWithoutRestarts(newCtl, 0, filepath.Join(released, "supvisors"))
+	c.upgradeWithoutRestarts(oldCtl, 0, daemon)
 	c.upgradeWithoutRestarts(newCtl, 2, daemon)
 	c.awaitApp("v3 second-secret", running...)
 

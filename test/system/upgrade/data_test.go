@@ -22,7 +22,7 @@ const (
 	shopURL    = "https://" + shopDomain + "/"
 )
 
-// shopConfig is completed with a user and a port. It has only options that releaseWithDomains knows.
+// shopConfig is completed with a user and a port.
 const shopConfig = `[app:shop]
 path=%%(ENV_NODE_DIR)s/shop
 user=%d
@@ -38,11 +38,7 @@ request_timeout=120
 // TestUpgradeWithDomainAndData upgrades the nodes of a shop with a certificate, a SQLite database and uploads, while a
 // visitor places orders.
 func TestUpgradeWithDomainAndData(t *testing.T) {
-	startFromEach(t, testUpgradeWithDomainAndData,
-		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains)
-}
-
-func testUpgradeWithDomainAndData(t *testing.T, released string) {
+	released := buildRelease(t, previousRelease)
 	for _, program := range []string{"pebble", "python3"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("needs %s: sudo apt-get install %[1]s", program)

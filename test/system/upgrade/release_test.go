@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,24 +10,17 @@ import (
 	"testing"
 )
 
-// These are the commits of the releases that the tests upgrade from.
-const (
-	releaseWithSets          = "6b3611c5"
-	releaseWithApps          = "f4466b3b"
-	releaseWithDomains       = "73eea01c"
-	releaseWithData          = "bdf2ba0a"
-	releaseWithSnapshots     = "51f60cf3"
-	releaseWithPackedReports = "c0bfcd34"
-	releaseWithTickets       = "ac2bbf4d7"
-)
+// previousRelease is the commit of the release that the tests upgrade from.
+const previousRelease = "c6bc151f9"
+
+// olderReleases has the commits of the releases that must be refused, by their numbers. The stream of a node changed its
+// form between the two.
+var olderReleases = map[string]string{"0.4": "51f60cf3", "0.6": "ac2bbf4d7"}
 
 // skipUnlessChosen skips the test unless the variable UPGRADE, which make sets to RELEASES, lists the commit.
 func skipUnlessChosen(t *testing.T, commit string) {
 	t.Helper()
-	known := []string{
-		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains,
-		releaseWithApps, releaseWithSets,
-	}
+	known := append(slices.Sorted(maps.Values(olderReleases)), previousRelease)
 	chosen := strings.Fields(os.Getenv("UPGRADE"))
 	for _, name := range chosen {
 		if !slices.Contains(known, name) {
@@ -34,14 +28,7 @@ func skipUnlessChosen(t *testing.T, commit string) {
 		}
 	}
 	if !slices.Contains(chosen, commit) {
-		t.Skip("for make test-system ONLY=upgrade RELEASES=" + commit)
-	}
-}
-
-// startFromEach runs a subtest for each commit, and passes it the folder with the binaries of that release.
-func startFromEach(t *testing.T, test func(t *testing.T, released string), commits ...string) {
-	for _, commit := range commits {
-		t.Run(commit, func(t *testing.T) { test(t, buildRelease(t, commit)) })
+		t.Skip("for make test-system ONLY=upgrade RELEASES='" + previousRelease + " " + commit + "'")
 	}
 }
 

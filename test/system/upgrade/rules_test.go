@@ -86,19 +86,12 @@ startsecs=0
 const ledgerRows = "ledger/current/data/rows"
 
 // TestUpgradeWithRulesAndSnapshot upgrades a cluster with a rules application, its finished steps, two exclusive
-// programs and a snapshot. No program may restart, and no step may run again.
+// programs and a snapshot, and takes nodes back. No program may restart, and no step may run again.
 //
 // A node cannot renew its leases while it changes its binary, which takes seconds on a busy machine. The exclusive
-// programs have stopwaitsecs=0, so that the node need not reserve a part of the short lease for stopping them.
+// programs have stopwaitsecs=0, so that the node need not reserve a part of the lease for stopping them.
 func TestUpgradeWithRulesAndSnapshot(t *testing.T) {
-	for _, commit := range []string{releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots} {
-		t.Run(commit, func(t *testing.T) {
-			testUpgradeWithRulesAndSnapshot(t, buildRelease(t, commit), commit == releaseWithSnapshots)
-		})
-	}
-}
-
-func testUpgradeWithRulesAndSnapshot(t *testing.T, released string, hasShortLeases bool) {
+	released := buildRelease(t, previousRelease)
 	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")
@@ -126,13 +119,10 @@ func testUpgradeWithRulesAndSnapshot(t *testing.T, released string, hasShortLeas
 		t.Fatalf("leases before the upgrade: got %v, want two", want.tokens)
 	}
 
-	for i, node := range c.Nodes {
-		if hasShortLeases && i == len(c.Nodes)-1 {
-			c.checkLeasesStayShort()
-		}
-		t.Logf("upgrading node%d", i+1)
-		c.ctl(oldCtl, i, "upgrade", daemon)
-		c.checkBinary(node, daemon)
+	install := func(i int, binary string) {
+		t.Logf("node%d changes to %s", i+1, binary)
+		c.ctl(oldCtl, i, "upgrade", binary)
+		c.checkBinary(c.Nodes[i], binary)
 		if got := c.AwaitAgreement(0, 1, 2); got != master {
 			t.Fatalf("Master: got %s, want %s", got, master)
 		}
@@ -141,11 +131,12 @@ func testUpgradeWithRulesAndSnapshot(t *testing.T, released string, hasShortLeas
 			t.Fatalf("snapshots: got %v, want %v", got, snapshots)
 		}
 	}
-
-	if hasShortLeases {
-		t.Log("the leases grow while their programs run")
-		c.awaitLongLeases()
-		c.checkActivity(want)
+	for i := range c.Nodes {
+		install(i, daemon)
+	}
+	for i := range 2 { // These are the Master, and the node with the app's data.
+		install(i, filepath.Join(released, "supvisors"))
+		install(i, daemon)
 	}
 
 	t.Log("the Master, which has run the migration, stops")
@@ -188,7 +179,13 @@ func (c cluster) checkActivity(want activity) {
 	if got := c.pids(); !maps.Equal(got, want.pids) {
 		c.T.Fatalf("pids: got %v, want %v", got, want.pids)
 	}
-	if got := c.fencingTokens(); !maps.Equal(got, want.tokens) {
+	// A new daemon lists the leases only after the voters have sent it their table.
+	var got map[string]int64
+	c.Until("all leases are listed", func() bool {
+		got = c.fencingTokens()
+		return len(got) >= len(want.tokens)
+	})
+	if !maps.Equal(got, want.tokens) {
 		c.T.Fatalf("fencing tokens: got %v, want %v", got, want.tokens)
 	}
 }

@@ -48,10 +48,7 @@ command=/bin/sh @DIR@/program cruncher
 // TestUpgradeDuringStartSequence upgrades all nodes while a start sequence waits for its migration, and while a user
 // has stopped another application. The sequence must continue without repeating anything, and the stop must last.
 func TestUpgradeDuringStartSequence(t *testing.T) {
-	startFromEach(t, testUpgradeDuringStartSequence, releaseWithTickets, releaseWithPackedReports)
-}
-
-func testUpgradeDuringStartSequence(t *testing.T, released string) {
+	released := buildRelease(t, previousRelease)
 	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")

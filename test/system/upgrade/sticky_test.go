@@ -31,11 +31,7 @@ startsecs=0
 // TestUpgradeWithStickyApp upgrades a cluster with a sticky app, the app's copy, and a task that has run. The task must
 // not run again by itself, and the app must survive the loss of its node through the copy.
 func TestUpgradeWithStickyApp(t *testing.T) {
-	startFromEach(t, testUpgradeWithStickyApp,
-		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData)
-}
-
-func testUpgradeWithStickyApp(t *testing.T, released string) {
+	released := buildRelease(t, previousRelease)
 	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")

@@ -1,4 +1,5 @@
-// Package upgrade tests that a cluster of an earlier release can be upgraded in place to the present code.
+// Package upgrade tests that a cluster of the previous release can be upgraded in place to the present code, and that
+// older releases are refused safely.
 package upgrade
 
 import (
@@ -75,12 +76,7 @@ exec sleep 100000
 
 // TestUpgradeFromRelease upgrades three nodes one by one, and uses the cluster while it runs both versions.
 func TestUpgradeFromRelease(t *testing.T) {
-	startFromEach(t, testUpgradeFromRelease,
-		releaseWithTickets, releaseWithPackedReports, releaseWithSnapshots, releaseWithData, releaseWithDomains,
-		releaseWithSets)
-}
-
-func testUpgradeFromRelease(t *testing.T, released string) {
+	released := buildRelease(t, previousRelease)
 	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")

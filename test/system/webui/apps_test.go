@@ -132,6 +132,8 @@ func TestApps(t *testing.T) {
 		tb.agree()
 		tb.toast("done", "is in use")
 		tb.until("two clicks have repaired it", `T.find('.fine') && T.find('.subject', 'version 1')`)
+		tb.visit(h.site + "ui/history?app=store")
+		tb.until("the history calls it a rollback", `T.find('.summarized summary .st', 'rollback')`)
 	})
 	t.Run("scale and restart", func(t *testing.T) {
 		const web = `T.find('[aria-label=Replicas] tr', 'web')`
@@ -142,17 +144,17 @@ func TestApps(t *testing.T) {
 		tb.toast("done", "from 3 to 4")
 		tb.until("four run", web+`.innerText.includes('4 of 4') && T.find('.replicas a.chip', 'web_3')`)
 		tb.clickOn(web + `.querySelector('[data-do=restart-replicas]')`)
-		tb.until("it lists the replicas", `T.find('dialog[open] li', 'web_3 on node_')`)
+		tb.until("it lists the replicas", `T.find('dialog[open] li', 'web_3 restarts on node_')`)
 		tb.agree()
-		tb.toast("done", "4 replicas restarted")
+		tb.toast("done", "restarted 4 replicas in turn")
 	})
 	t.Run("rolling restart", func(t *testing.T) {
 		tb := open(t, "ada", "ui/apps/store")
 		tb.until("the page has plain words, and one restart of the app", `!T.text('#top').includes('OPERATION') &&
-			document.querySelector('[data-do=restart-in-turn]')?.parentNode.querySelector('[data-do=restart]') === null`)
-		tb.clickOn(`document.querySelector('[data-do=restart-in-turn]')`)
+			document.querySelectorAll('.head [data-do^=restart]').length === 1`)
+		tb.click(".head [data-do=restart]", "")
 		tb.agree()
-		tb.toast("done", "replicas restarted")
+		tb.toast("done", "replicas in turn")
 	})
 	t.Run("details", func(t *testing.T) {
 		tb := open(t, "ada", "ui/apps/store")

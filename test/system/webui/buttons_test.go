@@ -93,9 +93,15 @@ func TestButtons(t *testing.T) {
 		w.place("batch", places...)
 		tb := b.open(t, w.nodes[0].site+"ui/apps/batch")
 		tb.click("main .head [data-do=restart]", "")
+		tb.until("as in the shell, the others would start too", `T.find('dialog[open] li', 'batch:worker_0 restarts on node_b') &&
+			T.find('dialog[open] li', 'batch:worker_3 starts on node_')`)
 		tb.agree()
-		tb.toast("done", "Restart application batch")
+		contains(t, "the notice", tb.toast("failed", "Restart application batch"), "1 of 6 did not start: batch:flaky")
+		for _, name := range []string{"batch:slow", "batch:worker_3"} {
+			w.nodes[0].must("supvisors.stop_process", name, true)
+		}
 		w.until("all are up where they were", func() string { return differ(w.nodes[0].places("batch"), places) })
+		w.nodes[0].comes("batch:flaky", "FATAL")
 		tb.calm()
 	})
 	t.Run("restart in place", func(t *testing.T) { // by its load, another node would be chosen

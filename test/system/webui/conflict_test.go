@@ -2,13 +2,26 @@ package webui
 
 import (
 	"fmt"
+	"regexp"
 	"testing"
 )
+
+// clearlyOlder matches the description of a process that has been up for over three seconds. A node estimates the
+// clock of a peer from its ticks, which may be 2.5 seconds late, so it cannot order starts that are closer together.
+var clearlyOlder = regexp.MustCompile(`uptime 0:(00:0[4-9]|00:[1-5]|0[1-9])`)
 
 // conflict starts a process of a managed application twice, behind the back of the rules; the one on the first node is the older.
 func (w *world) conflict(nodes ...*host) {
 	w.t.Helper()
 	for i, h := range nodes {
+		if i > 0 {
+			w.until("the earlier copy is clearly older", func() string {
+				if info, err := nodes[i-1].call("supervisor.getProcessInfo", "batch:worker_0"); !clearlyOlder.MatchString(info) {
+					return fmt.Sprint(info, err)
+				}
+				return ""
+			})
+		}
 		if _, err := h.call("supervisor.startProcess", "batch:worker_0", true); err != nil {
 			w.t.Fatal(err)
 		}

@@ -417,7 +417,7 @@ func testKeyboard(t *testing.T, b *browser, w *world) {
 
 	// What ends a node has to be typed. Nothing is sent in earnest.
 	tb.visit(w.nodes[0].site + "ui/nodes/" + w.nodes[1].name)
-	get[bool](tb, `(() => { window.sent = []; const earnest = fetch; window.fetch = (url, more) => (more?.method === 'POST' && String(url).endsWith('/jobs') ? (window.sent.push(more.body), Promise.reject(new Error('not in earnest'))) : earnest(url, more)); return true; })()`)
+	get[bool](tb, `(() => { window.sent = []; const earnest = fetch; window.fetch = (url, more) => (more?.method === 'POST' && String(url).endsWith('/batch') ? (window.sent.push(more.body), Promise.reject(new Error('not in earnest'))) : earnest(url, more)); return true; })()`)
 	tb.click("main .head button", "Shut down")
 	tb.until("the focus is where the name is typed", `document.activeElement?.matches('dialog[open] input')`)
 	tb.keys("node" + enter)

@@ -40,6 +40,12 @@ const cut = `(() => {
 	return bad;
 })()`
 
+// widthWithLongKey puts a long mount point into the key of a chart, and returns the width of the page. A real one needs root.
+const widthWithLongKey = `(() => {
+	document.querySelector('.keys li').append('/var/lib/containers/storage/overlay/' + '0123456789abcdef'.repeat(4));
+	return document.documentElement.scrollWidth;
+})()`
+
 // TestNarrow has names, states and actions be seen whole on a phone, and on a screen of 1440 pixels that is zoomed to 200 %.
 func TestNarrow(t *testing.T) {
 	b := newBrowser(t)
@@ -67,6 +73,11 @@ func TestNarrow(t *testing.T) {
 				for _, text := range get[[]string](tb, strings.ReplaceAll(cut, "ACTS", strconv.Itoa(acts))) {
 					t.Errorf("%s: %s", address, text)
 				}
+			}
+			tb.visit(w.nodes[0].site + "ui/nodes/node_a/host")
+			tb.until("a chart has a key", `document.querySelector('.keys li')`)
+			if width := get[int64](tb, widthWithLongKey); width > screen.width {
+				t.Errorf("a long mount point makes the page %d pixels wide", width)
 			}
 			tb.calm()
 		})

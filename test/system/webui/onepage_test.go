@@ -79,7 +79,7 @@ func checkButtonsStayInPlace(t *testing.T, tb *tab) {
 	tb.until("the page is loading", `T.text('h1') === 'store' && !T.find('.replicas')`)
 	before := get[string](tb, places)
 	get[bool](tb, `!openGate()`)
-	tb.until("the page has loaded", `T.find('[data-do=restart-in-turn]') && T.find('main .version')`)
+	tb.until("the page has loaded", `T.find('.replicas') && T.find('main .version')`)
 	if after := get[string](tb, places); after != before {
 		t.Errorf("the buttons have moved from\n%s to\n%s", before, after)
 	}

@@ -97,7 +97,7 @@ func TestOverviewOfFailures(t *testing.T) {
 
 	w.nodes[1].KillAll()
 	w.nodes[2].KillAll()
-	tb.until("the counts admit their gap", `T.find('[aria-label="Last 24 hours"] .gap', 'history of 2 nodes')`)
+	tb.until("the counts admit their gap", `/history of node_[bc], node_[bc] is/.test(T.text('[aria-label="Last 24 hours"] .gap'))`)
 	tb.until("the banner names the effect", `T.find('.note.bad', 'Exclusive processes cannot run')`)
 	tb.until("the job does not look healthy", `T.find('.tally .warn', 'blocked')`)
 	tb.click("#nav a", "Services")

@@ -40,6 +40,7 @@ startsecs=0
 		"billing is starting. 2 processes are running, 1 more should run.")
 	tb.untilEqual("the rows are in sequence", `[...document.querySelectorAll('tr[data-row] th a')].map((a) => a.innerText).join()`,
 		"database,migrate,api,cleanup")
+	tb.until("its badges are not red", `T.find('main .head .busy', 'starting') && T.find('#nav .busy', 'starting')`)
 	tb.pictures("starting")
 	h.Write("fail", "")
 	tb.until("a failed step is no normal start", `T.find('.wrong', 'migrate') && !T.find('.appsummary', 'is starting')`)

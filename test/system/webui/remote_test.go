@@ -3,6 +3,7 @@ package webui
 import (
 	"bufio"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -73,4 +74,20 @@ func TestLocalDashboardServesOneBrowser(t *testing.T) {
 	}
 	info := get[string](page, fmt.Sprintf(`fetch('%ssupervisor/getProcessInfo/loose').then((r) => r.text())`, root))
 	contains(t, "the process afterwards", info, "RUNNING")
+}
+
+func TestSignOutEndsLocalDashboard(t *testing.T) {
+	w := newWorld(t, 0, "[program:loose]\ncommand=/bin/cat\n")
+	page := newBrowser(t).open(t, startLocalDashboard(t, w.nodes[0]))
+	address := get[string](page, `location.host`)
+	page.click("#nav a", "Sign out")
+	page.until("the page confirms it", `document.body.innerText.includes('You are signed out')`)
+	w.until("the command has ended", func() string {
+		conn, err := net.Dial("tcp", address)
+		if err != nil {
+			return ""
+		}
+		conn.Close()
+		return "its port is open"
+	})
 }

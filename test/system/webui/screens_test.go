@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 )
@@ -218,9 +219,17 @@ func (w *world) crowd(n int) string {
 	mux.HandleFunc("/ui/api/stream", func(rw http.ResponseWriter, r *http.Request) {
 		rw.Header().Set("Content-Type", "text/event-stream")
 		fmt.Fprintf(rw, "event: hello\ndata: {\"conn\":\"x\",\"snapshot\":%s}\n\n", snapshot)
-		rw.(http.Flusher).Flush()
-		<-r.Context().Done()
+		for beat := time.Tick(time.Second); ; {
+			rw.(http.Flusher).Flush()
+			select {
+			case <-beat:
+				fmt.Fprint(rw, "event: heartbeat\ndata: {}\n\n")
+			case <-r.Context().Done():
+				return
+			}
+		}
 	})
+	mux.HandleFunc("/ui/api/snapshot", func(rw http.ResponseWriter, _ *http.Request) { rw.Write(snapshot) })
 	site := httptest.NewServer(mux)
 	w.t.Cleanup(site.Close)
 	w.t.Cleanup(site.CloseClientConnections) // streams would keep it open

@@ -69,9 +69,9 @@ func TestSets(t *testing.T) {
 	tb.until("it has gone back", inSet("main", ".facts", "rolled back")+" && "+inSet("main", ".facts", "failed on node_b")+" && "+setOf("main", "node_b")+" === '1'")
 	tb.until("the cause is text", inSet("main", ".note", "<b>no</b> database")+" && !T.find('.rollout :is(.note, .tail) b')")
 
-	w.must(os.WriteFile(first.Path("pid.state/sets/main/1/programs.conf"), []byte(mailSet+"; by hand\n"), 0o600))
+	w.must(os.WriteFile(first.Path("pid.state/sets/main/in-use"), []byte("0\n"), 0o600))
 	tb.visit(a.site + "ui/sets")
-	tb.until("a node differs", inSet("main", "tr.iswarn", "changed by hand")+" && "+inSet("main", "h2", "differs on 1 of 2")+" && "+inSet("edge", ".facts", "done"))
+	tb.until("a node differs", inSet("main", "tr.iswarn", "names set 0 instead of 1")+" && "+inSet("main", "h2", "differs on 1 of 2")+" && "+inSet("edge", ".facts", "done"))
 	tb.until("the nodes agree on the other set", inSet("edge", "h2", "set 1 on 2 nodes"))
 	tb.usable("sets")
 	tb.pictures("sets")

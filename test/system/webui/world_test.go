@@ -238,6 +238,14 @@ type proc struct {
 	Name, State, Where string
 	On                 []string
 	Conflict           bool
+	At                 []procCopy
+}
+
+type procCopy struct {
+	Node    string
+	State   string
+	PID     int
+	NextRun float64 `json:"next_run"`
 }
 
 var client = http.Client{Timeout: patience}

@@ -33,11 +33,11 @@ func (a Action) String() string {
 	return text
 }
 
-// noActionsText is the text of a summary without actions. Older daemons send only this text, so it must not change.
+// noActionsText is the text of a summary without actions. Scripts read it, so it must not change.
 const noActionsText = "no process was restarted or judged"
 
 // IsEmptySummary reports whether a note says that a step of a node has done nothing.
-func (n Note) IsEmptySummary() bool { return n.Kind == KindActions && n.Text == noActionsText }
+func (n Note) IsEmptySummary() bool { return n.Kind == KindActions && len(n.Actions) == 0 }
 
 // Summarize returns a note of KindActions. It leaves out the actions without names.
 func Summarize(actions ...Action) Note {

@@ -16,6 +16,8 @@ type Failure struct {
 	Output []string `json:"output,omitempty" xmlrpc:"output"`
 	// Advice holds the next steps for which there is evidence, one in each element.
 	Advice []string `json:"advice,omitempty" xmlrpc:"advice"`
+	// HasUnknownDependency is true if the process that has failed waits for a dependency that matches no process.
+	HasUnknownDependency bool `json:"unknown_dependency,omitempty" xmlrpc:"unknown_dependency,omitempty"`
 }
 
 // QuoteMargin begins each line of output within a text, so that output cannot pass for a message of the daemon.
@@ -32,7 +34,7 @@ func (f Failure) String() string {
 
 // A FailureError is an error whose message consists of the parts of a Failure.
 type FailureError struct {
-	// Err has the complete text, which scripts and earlier releases read.
+	// Err has the complete text, which scripts read.
 	Err     error
 	Failure Failure
 }
@@ -55,6 +57,7 @@ func (f *Failure) collect(err error) {
 		f.Cause = strings.Replace(f.Cause, e.Error(), e.Failure.Cause, 1)
 		f.Output = slices.Concat(f.Output, e.Failure.Output)
 		f.Advice = slices.Concat(f.Advice, e.Failure.Advice)
+		f.HasUnknownDependency = f.HasUnknownDependency || e.Failure.HasUnknownDependency
 	case interface{ Unwrap() error }:
 		f.collect(e.Unwrap())
 	case interface{ Unwrap() []error }:

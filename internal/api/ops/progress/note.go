@@ -21,7 +21,7 @@ const (
 	KindFailedCheck Kind = "failed_check" // The note is a wait that quotes the response to a failed health check.
 )
 
-// Facts is the typed part of a note. It is the zero value if an older daemon has written or forwarded the note.
+// Facts is the typed part of a note. It is the zero value in a note that an earlier release has stored.
 type Facts struct {
 	Kind Kind `json:"kind,omitempty" xmlrpc:"kind"`
 	// Process names the process that a wait concerns. It is empty if the wait concerns the whole node.

@@ -34,13 +34,22 @@ type Copy struct {
 	Time time.Time `json:"time"`
 	// Counter is the counter of the data at that time. It is nil if the copy is not to be compared.
 	Counter sticky.Counter `json:"counter,omitzero"`
-	// IsAhead is true if the data node has returned with older data than this copy has. Only the user removes such a copy.
+	// IsAhead is true if a data node that does not wait for a newer copy has returned with older data than this copy has.
+	// Only the user removes such a copy.
 	IsAhead bool `json:"ahead,omitempty"`
 }
 
 // IsNewerThan reports whether the copy was made after the data had the given claim and counter.
 func (c Copy) IsNewerThan(claim sticky.Claim, counter sticky.Counter) bool {
 	return c.Claim.Is(claim) && counter.IsBehind(c.Counter)
+}
+
+// NewestAge returns the age of the first of some copies, or the zero value.
+func NewestAge(copies []Copy) sticky.Age {
+	if len(copies) == 0 {
+		return sticky.Age{}
+	}
+	return sticky.AgeOf(copies[0].Claim, copies[0].Counter)
 }
 
 // CopyPath returns the folder of a copy.

@@ -26,7 +26,7 @@ const (
 	maxClaimSize = 4096
 )
 
-// A countedClaim is the mark that the data carries. Older releases read only the claim.
+// A countedClaim is the mark that the data carries. A mark that an older release has stored may have no counter.
 type countedClaim struct {
 	sticky.Claim
 	Counter sticky.Counter `json:"counter,omitzero"`
@@ -83,6 +83,15 @@ func (d *Dir) Mark() sticky.Mark {
 		m.Staged = sticky.Claim{}
 	}
 	return m
+}
+
+// HasOutdatedData reports whether this is the data node, and Check has found data with an earlier claim. It never blocks.
+func (d *Dir) HasOutdatedData() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	m := d.record.Mark
+	isSettled := m.Live.Is(m.Known) && m.Staged.IsZero() && d.record.Clearing == ""
+	return m.Known.Node == d.store.node && isSettled && !d.found.IsZero() && m.Known.Beats(d.found)
 }
 
 // Update durably changes the record.
@@ -263,6 +272,15 @@ func (d *Dir) Counter(c sticky.Claim) sticky.Counter {
 		return nil
 	}
 	return d.counter
+}
+
+// LiveAge returns the age of the data that Mark().Live names, as of the last check. It never blocks.
+func (d *Dir) LiveAge() sticky.Age {
+	live := d.Mark().Live
+	if live.IsZero() {
+		return sticky.Age{}
+	}
+	return sticky.AgeOf(live, d.Counter(live))
 }
 
 // RaiseCounter durably counts a copy to a node, and returns the new counter. It fails unless the data still has the

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/apps/appdata/snapshot"
 )
 
 // An inventory describes the live data, so that the node notices the loss of a part while the mark stays.
@@ -34,11 +36,19 @@ func (r Record) liveInventory() inventory {
 }
 
 // SetSharedItems names the items of the app's option shared, whose folders Check watches beside the state directories.
+// On a full disk, the change holds in memory until the record is next stored, so that a rollback needs no space.
 func (d *Dir) SetSharedItems(items []string) error {
 	if r := d.Record(); r.Mark.Live.IsZero() || slices.Equal(r.SharedItems, items) {
 		return nil
 	}
-	return d.Update(func(r *Record) { r.SharedItems = items })
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	err := d.update(func(r *Record) { r.SharedItems = items })
+	if snapshot.IsNoSpace(err) {
+		d.locked(func() { d.record.SharedItems = items })
+		return nil
+	}
+	return err
 }
 
 func (r Record) listWatched() (paths []string) {

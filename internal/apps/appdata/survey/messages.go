@@ -14,6 +14,9 @@ type Message struct {
 	Problem, Remedy string
 }
 
+// String returns the message as one line.
+func (m Message) String() string { return m.Problem + ": " + m.Remedy }
+
 // Explain returns the messages about the findings for which a command takes an action.
 func (s Survey) Explain(c Command, a Action) (messages []Message) {
 	findings := s.Select(c, a)
@@ -62,7 +65,7 @@ func (s Survey) explainRunFiles(c Command) Message {
 // Lines is like Explain, but returns each message as one line.
 func (s Survey) Lines(c Command, a Action) (lines []string) {
 	for _, m := range s.Explain(c, a) {
-		lines = append(lines, m.Problem+": "+m.Remedy)
+		lines = append(lines, m.String())
 	}
 	return lines
 }
@@ -72,6 +75,10 @@ func (s Survey) describeProblem(c Command, findings []Finding) string {
 	switch place := findings[0].Place; {
 	case c == Relocate:
 		return "nodes: the app would run on other nodes without " + files
+	case c == Replaced:
+		return "the previous version has written " + files
+	case c == Withdrawn:
+		return "the withdrawn version has written " + files
 	case c == Doctor:
 		return fmt.Sprintf("the app %s has written %s outside its shared paths", s.App, files)
 	case c == Drain:

@@ -67,7 +67,9 @@ type Survey struct {
 	App string `json:"app"`
 	// Disposable is the option of that name with which the files were classified.
 	Disposable []string `json:"disposable,omitempty"`
-	// GuardsAllFiles is true for written_files=refuse, and IsNeverSticky for sticky=false.
+	// GuardsDeploys is true unless the app has written_files=warn. GuardsAllFiles is true for written_files=refuse,
+	// and IsNeverSticky for sticky=false.
+	GuardsDeploys  bool      `json:"guards_deploys,omitempty"`
 	GuardsAllFiles bool      `json:"guards_all_files,omitempty"`
 	IsNeverSticky  bool      `json:"never_sticky,omitempty"`
 	Findings       []Finding `json:"findings,omitempty"`

@@ -21,11 +21,13 @@ const (
 	Doctor
 	// Auto is the search of sticky=auto. It refuses to let the app leave, by making it sticky.
 	Auto
-	// Spare is the note, printed by a deploy, that two processes will share files which are not declared in the app
-	// file.
-	Spare
 	// Failover is the search for the data that an app has left, or would leave, on a node that it no longer runs on.
 	Failover
+	// Replaced is the search in the folder of a version that a deploy has replaced, for the files that the version in
+	// use lacks. It is too late for a refusal, so those files degrade the deploy instead.
+	Replaced
+	// Withdrawn is like Replaced, for the folder of a version whose deploy has failed.
+	Withdrawn
 )
 
 // An Action is what a command does about a finding.
@@ -50,16 +52,17 @@ var (
 
 // table has the rule of each command for each place. A command ignores the places that it does not list.
 var table = map[Command]map[Place]rule{
-	Deploy:   {InVersion: refuse, InData: refuse, InHome: refuse, BehindLink: refuse},
-	Rollback: {InVersion: warn, InHome: warn},
-	Relocate: {InVersion: refuseOnly, InData: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
-	Drain:    {InVersion: refuse, InData: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
-	DataMove: {InVersion: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
-	DataSave: {InVersion: warn, InHome: warn, InPath: warn, BehindLink: warn},
-	Doctor:   {InVersion: warnGuarded, InHome: warnGuarded, InPath: warnGuarded, BehindLink: warnGuarded},
-	Auto:     {InData: refuseOnly, InHome: refuseOnly},
-	Failover: {InData: warn},
-	Spare:    {InHome: warnGuarded},
+	Deploy:    {InVersion: refuse, InData: refuse, InHome: refuse, BehindLink: refuse},
+	Rollback:  {InVersion: warn, InHome: warn},
+	Relocate:  {InVersion: refuseOnly, InData: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
+	Drain:     {InVersion: refuse, InData: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
+	DataMove:  {InVersion: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
+	DataSave:  {InVersion: warn, InHome: warn, InPath: warn, BehindLink: warn},
+	Doctor:    {InVersion: warnGuarded, InHome: warnGuarded, InPath: warnGuarded, BehindLink: warnGuarded},
+	Auto:      {InData: refuseOnly, InHome: refuseOnly},
+	Failover:  {InData: warn},
+	Replaced:  {InVersion: refuseOnly},
+	Withdrawn: {InVersion: refuseOnly},
 }
 
 // Examines reports whether any file in a place can matter to the command.
@@ -87,10 +90,12 @@ func (s Survey) isGuarded(c Command, f Finding) bool {
 	switch {
 	case c == Auto && !s.GuardsAllFiles:
 		return f.IsSQLiteData()
-	case s.GuardsAllFiles:
-		return f.Kind != ChangedUpload
+	case s.GuardsAllFiles && f.Kind != ChangedUpload:
+		return true
 	case c == Drain && s.IsNeverSticky, f.Place == InData && s.HasOtherNodes: // The user has chosen to spread the app.
 		return false
+	case s.GuardsDeploys && (c == Deploy || c == Relocate || c == Replaced || c == Withdrawn):
+		return true
 	}
 	return f.isDatabase()
 }

@@ -143,7 +143,6 @@ func TestPageAtEndOfSoak(t *testing.T) {
 		"good":           {old: good, next: good},
 		"four bad":       {old: good, next: changingPage(500, 4, 200)},
 		"always missing": {old: steadyPage(404), next: steadyPage(404)},
-		"now missing":    {old: good, next: steadyPage(404), warns: true},
 		"now forbidden":  {old: good, next: steadyPage(403), warns: true},
 		"now a login":    {old: good, next: steadyPage(401), warns: true},
 		"always a login": {old: steadyPage(401), next: steadyPage(401)},

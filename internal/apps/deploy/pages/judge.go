@@ -37,6 +37,8 @@ type Deps struct {
 	// FindLinkCheck returns a function that fails if the version on trial has lost a link to a shared path. If no new
 	// version of the subject is on trial, that function never fails.
 	FindLinkCheck func(rollout.Subject) func(context.Context) error
+	// HasShownPages reports whether any visitor has got a successful response from a version of a program, on any node.
+	HasShownPages func(ctx context.Context, program process.Namespec, version int) bool
 }
 
 // Scheduler is the part of clusternode.Scheduler that shows the replicas and stores the results of site checks.

@@ -30,34 +30,45 @@ func (j *Judge) SiteCheck() SiteCheck { return SiteCheck{deps: j.deps, old: &j.o
 // caller adds the advice on how to fix it or roll back.
 type SiteResult struct{ Failures, Warnings []string }
 
+// SiteTerms describes the command that ends with a site check.
+type SiteTerms struct {
+	// Before has the responses from before the command.
+	Before rollout.PagesBefore
+	// Required has those responses again if the command must not turn their pages into status 404.
+	Required rollout.PagesBefore
+	// NewPages lists the programs that the command has given their first front page.
+	NewPages []process.Namespec
+}
+
 // AskBefore requests the front page of each program once, before a command changes anything.
 func (s SiteCheck) AskBefore(ctx context.Context, programs []process.Namespec) (pages rollout.PagesBefore) {
 	responses := make([]*rollout.PageResponse, len(programs))
+	urls := make([]string, len(programs))
 	var all sync.WaitGroup
 	for i, program := range programs {
-		if _, replicas := s.findReplicas(program); len(replicas) > 0 {
+		if url, replicas := s.findReplicas(program); len(replicas) > 0 {
+			urls[i] = url
 			all.Go(func() { responses[i] = s.old.askNode(ctx, replicas[0].Nick, frontPageQuery(replicas[0])) })
 		}
 	}
 	all.Wait()
 	for i, response := range responses {
 		if response != nil {
-			pages = append(pages, rollout.PageBefore{Program: programs[i], Response: *response})
+			pages = append(pages, rollout.PageBefore{Program: programs[i], URL: urls[i], Response: response.WithoutRedirects()})
 		}
 	}
 	return pages
 }
 
 // Conclude checks all programs concurrently. It stores a BadPage record for each page that fails, and removes the
-// record of each page that serves. newPages lists the programs that the command has given their first front page.
-// Conclude returns an error only if ctx ends first.
+// record of each page that serves. Conclude returns an error only if ctx ends first.
 func (s SiteCheck) Conclude(
-	ctx context.Context, programs []process.Namespec, before rollout.PagesBefore, newPages []process.Namespec,
+	ctx context.Context, programs []process.Namespec, terms SiteTerms,
 ) (result SiteResult, err error) {
 	findings := make([]siteFinding, len(programs))
 	var all sync.WaitGroup
 	for i, program := range programs {
-		all.Go(func() { findings[i] = s.poll(ctx, program, before.Find(program)) })
+		all.Go(func() { findings[i] = s.poll(ctx, program, terms) })
 	}
 	all.Wait()
 	if ctx.Err() != nil {
@@ -66,7 +77,7 @@ func (s SiteCheck) Conclude(
 	var change cluster.ChangeSettings
 	for i, f := range findings {
 		program := programs[i]
-		f.IsNew = slices.Contains(newPages, program)
+		f.IsNew = slices.Contains(terms.NewPages, program)
 		verdict := f.Judge()
 		if f.EndsProblem() {
 			key := settings.BadPageKey(program.Group, program.Process)
@@ -80,6 +91,9 @@ func (s SiteCheck) Conclude(
 			}
 		case rollout.SiteWarns:
 			result.Warnings = append(result.Warnings, f.describeExcuse(program))
+		case rollout.SiteLost:
+			result.Failures = append(result.Failures, fmt.Sprintf("%s: %s (before: %s), and no other page has "+
+				"answered a visitor", program, f, f.Before))
 		case rollout.SiteFails:
 			result.Failures = append(result.Failures, f.describeFailure(program))
 			problem := settings.PageProblem{
@@ -146,24 +160,27 @@ func (f siteFinding) describeExcuse(program process.Namespec) string {
 
 // poll asks the replicas of a program until one serves. Like the gate, it gives up after a short wait if the responses
 // so far would not fail the command.
-func (s SiteCheck) poll(ctx context.Context, program process.Namespec, before *rollout.PageResponse) (f siteFinding) {
-	f.Before = before
+func (s SiteCheck) poll(ctx context.Context, program process.Namespec, terms SiteTerms) (f siteFinding) {
+	f.Before = terms.Before.Find(program)
 	wait := rollout.ShortPageWait
 	for began := time.Now(); ctx.Err() == nil; {
 		url, replicas := s.findReplicas(program)
 		f.url = cmp.Or(url, f.url)
+		f.MustShowPage = terms.Required.Showed(program, f.url)
 		// If the replicas have stopped since, their last responses count.
 		if replies := s.askReplicas(ctx, replicas); len(replies) > 0 {
-			f.Final, f.PassesReadyCheck = nil, false
+			f.Final, f.PassesReadyCheck, f.AnswersNothing = nil, false, true
 			for _, reply := range replies {
 				f.Final = append(f.Final, reply.Page)
 				f.PassesReadyCheck = f.PassesReadyCheck || reply.PassesReadyCheck
+				f.AnswersNothing = f.AnswersNothing && reply.AnswersNothing
 				wait = max(wait, reply.Wait)
 			}
 		}
 		f.Problem = s.findProblem(program)
 		verdict, elapsed := f.Judge(), time.Since(began)
-		isOver := elapsed >= wait || elapsed >= rollout.ShortPageWait && verdict != rollout.SiteFails
+		wouldFail := verdict == rollout.SiteFails || verdict == rollout.SiteLost
+		isOver := elapsed >= wait || elapsed >= rollout.ShortPageWait && !wouldFail
 		if f.url == "" || verdict == rollout.SitePasses || isOver {
 			break
 		}

@@ -39,12 +39,13 @@ func (s SiteCheck) FollowBadPages(ctx context.Context) {
 	}
 }
 
-// listFollowedPages returns the BadPage records whose pages this node must poll. The Master polls all of them. Because
-// the Master may run an older release, each node also polls the pages whose records it has written.
+// listFollowedPages returns the BadPage records whose pages this node must poll. Only the Master polls.
 func listFollowedPages(v *cluster.View) (records []settings.Record) {
+	if v.Master() != v.Self {
+		return nil
+	}
 	for _, p := range v.Programs {
-		record, stands := v.FindBadPage(p)
-		if stands && (v.Master() == v.Self || record.Node == v.Self.Identifier) {
+		if record, stands := v.FindBadPage(p); stands {
 			records = append(records, record)
 		}
 	}

@@ -74,9 +74,9 @@ type pageQuery struct {
 	// Entry is a page of the new version. If the replica does not serve that URL, the node requests the
 	// replica's own front page.
 	Entry domain.Entry `json:"entry,omitzero"`
-	// IsVisit makes the node load the whole page and set rollout.PageResponse.IsComplete. Older nodes ignore this field.
+	// IsVisit makes the node load the whole page and set rollout.PageResponse.IsComplete.
 	IsVisit bool `json:"visit,omitempty"`
-	// IsOfSiteCheck makes the node respond with the result of fetchSitePage. Nodes up to 0.6 ignore this field.
+	// IsOfSiteCheck makes the node respond with the result of fetchSitePage.
 	IsOfSiteCheck bool `json:"site_check,omitempty"`
 }
 
@@ -85,8 +85,8 @@ type OldPage struct {
 	Rollout rollout.ID `json:"rollout"`
 	// Series has the latest responses since the node's trial began.
 	Series rollout.PageSeries `json:"series"`
-	// Initial is unused. Release 0.5 hands it over in an upgrade in place.
-	Initial rollout.PageSeries `json:"initial,omitzero"`
+
+	oldPage07
 }
 
 // oldPages asks the replicas of old versions on any node, and remembers their responses for the time after their stop.
@@ -190,7 +190,7 @@ func (o *oldPages) askReplicas(
 	return rollout.PageSeries{}
 }
 
-// askNode returns nil if the node is unreachable or too old, or no longer runs the replica.
+// askNode returns nil if the node is unreachable, or no longer runs the replica.
 func (o *oldPages) askNode(ctx context.Context, nick string, q pageQuery) *rollout.PageResponse {
 	ctx, cancel := transit.WithTimeout(ctx, pageTimeout+peerTimeout)
 	defer cancel()

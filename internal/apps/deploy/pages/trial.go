@@ -168,6 +168,11 @@ func (t Trial) Conclude(ctx context.Context, checked []process.Namespec) error {
 		all.Go(func() {
 			checks[i] = t.newCheck(ctx, p.Spec, p.Spec.MainEntry())
 			verdicts[i] = checks[i].conclude(ctx)
+			if verdicts[i] == nil && t.rollout.RequiresOldPages() {
+				verdicts[i] = checks[i].judgeLostPage(ctx, func() bool {
+					return answersOtherRequests(ctx, t.deps, p.Spec)
+				})
+			}
 			if verdicts[i] == nil && checks[i].MayHideMaintenance() { // Only the notes use the result.
 				visit := visitPage(ctx, t.deps, p.Spec, p.Spec.MainEntry(), oldPageFollowUpTimeout)
 				checks[i].New.Last.FinalStatus = visit.FinalStatus

@@ -3,7 +3,6 @@ package peercall
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"net/http"
 	"sync"
@@ -15,15 +14,11 @@ import (
 // maxResponseBytes limits the size of a response from another node.
 const maxResponseBytes = 32 << 20
 
-// ErrTooOld means that a node does not know the endpoint, because it runs an older release.
-var ErrTooOld = errors.New("its release of supvisors does not support roll-outs: upgrade it")
-
 // A Client reaches the nodes of a cluster by their nicknames.
 type Client interface {
 	// IsSelf reports whether a nickname is that of the local node.
 	IsSelf(nick string) bool
-	// RequestPeer sends a request to another node, and returns the body of the response. It returns ErrTooOld if the
-	// node does not know the path.
+	// RequestPeer sends a request to another node, and returns the body of the response.
 	RequestPeer(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error)
 }
 

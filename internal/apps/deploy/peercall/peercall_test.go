@@ -29,7 +29,7 @@ func TestErrorNamesNodeAndRequest(t *testing.T) {
 		cause  error
 	}{
 		"truncated response": {client: cannedClient{body: "[1,"}, cause: io.ErrUnexpectedEOF},
-		"older release":      {client: cannedClient{err: ErrTooOld}, cause: ErrTooOld},
+		"failed request":     {client: cannedClient{err: io.ErrClosedPipe}, cause: io.ErrClosedPipe},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Call[string, []int](t.Context(), tt.client, "n2", "/counts", nil, "web")

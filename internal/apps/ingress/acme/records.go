@@ -31,7 +31,6 @@ const (
 	accountKind     kind = "account" // the account at an authority
 	inquiryKind     kind = "inquiry" // when an authority was last asked for renewal information
 
-	// Release 0.2 keeps the records of the following kinds, and ignores them.
 	plainKind              kind = "plain"               // the schemes of a name that has or had a plain entry
 	removedKind            kind = "removed_certificate" // a user's certificate that waits for its successor
 	rotationKind           kind = "rotation"            // when all keys were last declared exposed

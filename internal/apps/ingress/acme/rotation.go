@@ -77,11 +77,11 @@ func (s State) rotation(now time.Time) (changes Slots, at time.Time) {
 		}
 	}
 	records := []record{{recordID: recordID{Kind: rotationKind}, Time: at}}
-	// Release 0.2 knows no rotation, but obeys RenewAt.
+	// Earlier failures must not delay the replacement of a certificate.
 	for _, n := range s.Needs {
 		last := s.Records.get(orderKind, s.Authority, n.Name).record
 		if s.Records.get(certificateKind, s.Authority, n.Name).certificate != nil && last.Order.Node == "" {
-			last.Order = order{RetryAfter: last.Order.RetryAfter, RenewAt: at}
+			last.Order = order{RetryAfter: last.Order.RetryAfter}
 			records = append(records, last)
 		}
 	}

@@ -158,12 +158,17 @@ func isRequestedSwitch(r *http.Request, response *http.Response) bool {
 func (a *attempt) newRequest(out *http.Request) *http.Request {
 	x := a.exchange
 	forward1xx := httptrace.ContextClientTrace(out.Context()).Got1xxResponse
+	var waiting *waitingBody
 	trace := &httptrace.ClientTrace{
 		GotConn: a.noteConn,
 		Got1xxResponse: func(code int, header textproto.MIMEHeader) error {
 			if code == http.StatusContinue {
-				return nil // The server sends its own when the body is read.
+				if waiting != nil {
+					waiting.release()
+				}
+				return nil // The client gets a separate 100 Continue when its body is read.
 			}
+			x.continueSender.send() // Otherwise a read of the body could write 100 Continue concurrently with forward1xx.
 			if x.in.ProtoMajor == 1 && !x.isHop {
 				return nil // HTTP/1.0 forbids them, and HTTP/1.1 clients such as nginx take them for the final response.
 			}
@@ -184,8 +189,12 @@ func (a *attempt) newRequest(out *http.Request) *http.Request {
 		r.Header = out.Header.Clone()
 		r.Header.Set(replicaHeader, a.replica.Name)
 		if a.flowing != nil {
-			// The body stays unread until the peer asks for it, so it can go elsewhere after a refusal.
-			r.Header.Set("Expect", "100-continue")
+			waiting = newWaitingBody(a)
+			r.Body = io.NopCloser(waiting)
+			trace.GotConn = func(info httptrace.GotConnInfo) {
+				a.noteConn(info)
+				waiting.useConn(a.conn, r.Header)
+			}
 		}
 	}
 	return r

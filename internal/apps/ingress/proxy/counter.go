@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -102,7 +103,9 @@ func newFailedPath(r *http.Request, status int) route.FailedPath {
 	return route.FailedPath{Method: r.Method, Path: r.URL.EscapedPath(), Status: status, Count: 1}
 }
 
-func shorten(cause string) string { return cause[:min(len(cause), maxCauseLength)] }
+func shorten(cause string) string {
+	return strings.ToValidUTF8(cause[:min(len(cause), maxCauseLength)], "")
+}
 
 // countAttempt adds the numbers of delta to those of an attempt's replica, and lists a bad result under the given
 // status. A replica on another node is counted there.

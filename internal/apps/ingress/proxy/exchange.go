@@ -36,6 +36,8 @@ type exchange struct {
 	buffered []byte
 	// isBodyRead is set at the end of the body, which the transport may reach in a goroutine of its own.
 	isBodyRead atomic.Bool
+	// continueSender is nil unless the request comes from a peer that waits for 100 Continue.
+	continueSender *continueSender
 
 	program  *route.Program
 	replica  *replica // the latest choice
@@ -59,6 +61,7 @@ func (p *Proxy) beginExchange(w http.ResponseWriter, r *http.Request) *exchange 
 }
 
 func (x *exchange) end() {
+	x.continueSender.disable()
 	if x.answered != nil {
 		x.answered.body.countByStatus() // The client may have left between two reads.
 		x.answered.end()
@@ -114,10 +117,7 @@ func (x *exchange) RoundTrip(out *http.Request) (*http.Response, error) {
 	if a.isStream || a.hasServerError() {
 		a.body.countByStatus()
 	}
-	if x.isHop && x.hasUnreadBody() {
-		// The replica has answered early, perhaps before the first read asked the peer for the body.
-		x.w.WriteHeader(http.StatusContinue)
-	}
+	x.continueSender.send() // The replica may have responded before the body was first read.
 	x.closeIfBodyUnread()
 	x.w.Header()["Content-Type"] = nil // The server must not guess a type that the replica has left out.
 	return a.response, nil
@@ -161,6 +161,7 @@ func (x *exchange) handleError(_ http.ResponseWriter, _ *http.Request, err error
 
 // fail answers with an error of the ingress itself.
 func (x *exchange) fail(f *failure) {
+	x.continueSender.disable()
 	x.status = f.status()
 	switch {
 	case f.kind == abandoned:

@@ -51,13 +51,13 @@ func TestSwappedNamesDoNotLoop(t *testing.T) {
 	})
 }
 
-func TestRedirectForOlderPeer(t *testing.T) {
+func TestRedirectForPeerWithOutdatedTable(t *testing.T) {
 	w := newWorld(t, false, Config{})
 	w.home = w.n2
 	w.shop.Entries = withRedirect("http://shop.test", "www.test")
 	w.addReplica(w.shop, "web", nil)
 	w.shop.Entries = slices.Clone(w.shop.Entries)
-	w.shop.Entries[1].RedirectTo = "" // An older release drops this field.
+	w.shop.Entries[1].RedirectTo = ""
 	w.publishAt(w.n1, w.n2.peer)
 	check(t, "the redirect", w.findRedirect("www.test", "/a?b"), "http://shop.test/a?b")
 	check(t, "the requests to replicas", w.takeHits(), "")

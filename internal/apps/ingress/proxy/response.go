@@ -56,9 +56,12 @@ func (b *responseBody) silence() time.Duration {
 }
 
 func (b *responseBody) countComplete() {
-	if b.attempt.response.StatusCode == http.StatusBadRequest {
+	switch status := b.attempt.response.StatusCode; {
+	case status == http.StatusBadRequest:
 		b.count(nil, route.ReplicaCounts{Doubtful: 1})
-	} else {
+	case status >= http.StatusMultipleChoices && status != http.StatusNotModified:
+		b.count(nil, route.ReplicaCounts{Served: 1, Pageless: 1})
+	default:
 		b.count(nil, route.ReplicaCounts{Served: 1})
 	}
 }

@@ -112,7 +112,7 @@ var (
 	// Proxy becomes HTTP_PROXY. Only these spellings do harm; a login proxy may well send Remote-User.
 	variableHeaders = []string{"SCRIPT_NAME", "PATH_INFO", "REMOTE_USER", "Proxy"}
 	// proxyHeaders, and those that begin with forwardedPrefix, are for the ingress and its transport to set.
-	proxyHeaders = []string{"Forwarded", "X-Real-IP", "Content-Length", "Transfer-Encoding", replicaHeader}
+	proxyHeaders = []string{"Forwarded", "X-Real-IP", "Content-Length", "Transfer-Encoding", replicaHeader, waitsHeader}
 )
 
 // isMisleadingHeader reports whether a visitor could use a header to forge a value that the program expects from its

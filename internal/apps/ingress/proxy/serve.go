@@ -68,12 +68,13 @@ func (p *Proxy) ServeHop(w http.ResponseWriter, r *http.Request) {
 	case r.TLS == nil || p.verifyPeer(*r.TLS) != nil: // The peer may have left the cluster since its handshake.
 		w.Header().Set("Connection", "close")
 		x.fail(&failure{kind: unreachable, cause: errUnknownKey.Error()})
-	case location != nil && location.redirectTo != "": // The peer may be too old for redirect_from.
+	case location != nil && location.redirectTo != "": // The peer's table may not have the redirect yet.
 		x.redirectToName(routes, location)
 	case x.replica == nil || !x.replica.serves(x.resource):
 		x.fail(&failure{kind: unavailable, cause: "the replica does not serve this domain"})
 	default:
 		x.program = x.replica.program
+		x.sendContinueOnRead()
 		x.forward(routes.appCount)
 	}
 }

@@ -120,6 +120,7 @@ func newServerConfig() *tls.Config {
 func (p *Proxy) HopTLSConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
+		NextProtos:             hopProtocols,
 		SessionTicketsDisabled: true,
 		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.identity() },
 		ClientAuth:             tls.RequireAnyClientCert,
@@ -130,6 +131,7 @@ func (p *Proxy) HopTLSConfig() *tls.Config {
 func (p *Proxy) hopClientConfig(peerKey ed25519.PublicKey) *tls.Config {
 	return &tls.Config{
 		MinVersion:           tls.VersionTLS13,
+		NextProtos:           hopProtocols,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return p.identity() },
 		InsecureSkipVerify:   true, // VerifyConnection pins the key instead of checking a chain.
 		VerifyConnection: func(state tls.ConnectionState) error {

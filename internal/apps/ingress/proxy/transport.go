@@ -33,7 +33,7 @@ func newTransport(dial dialFunc) *http.Transport {
 		IdleConnTimeout:        idleTimeout,
 		MaxIdleConnsPerHost:    maxIdleConns,
 		MaxResponseHeaderBytes: maxResponseHead,
-		ExpectContinueTimeout:  math.MaxInt64, // The timer of the attempt ends this wait.
+		ExpectContinueTimeout:  math.MaxInt64, // See expectFor07. The attempt's timer ends this wait.
 	}
 }
 

@@ -95,6 +95,8 @@ type ReplicaCounts struct {
 	// responses. Neither includes Failed requests.
 	Doubtful uint64 `json:"doubtful,omitempty"`
 	Served   uint64 `json:"served,omitempty"`
+	// Pageless counts the Served responses that were redirects or client errors. Release 0.7 leaves it 0.
+	Pageless uint64 `json:"pageless,omitempty"`
 	// Open is the number of requests that are waiting for their response at the time of the report.
 	// Unlike the other numbers, it must not be added to earlier reports.
 	Open int `json:"open,omitempty"`
@@ -112,6 +114,7 @@ func (c *ReplicaCounts) Add(other ReplicaCounts) {
 	c.LeftEarly += other.LeftEarly
 	c.Doubtful += other.Doubtful
 	c.Served += other.Served
+	c.Pageless += other.Pageless
 	c.Open += other.Open
 	c.OldestOpen = max(c.OldestOpen, other.OldestOpen)
 }
@@ -130,8 +133,12 @@ func (c ReplicaCounts) Since(earlier ReplicaCounts) ReplicaCounts {
 	c.LeftEarly -= min(c.LeftEarly, earlier.LeftEarly)
 	c.Doubtful -= min(c.Doubtful, earlier.Doubtful)
 	c.Served -= min(c.Served, earlier.Served)
+	c.Pageless -= min(c.Pageless, earlier.Pageless)
 	return c
 }
+
+// HasShownPages reports whether any request has got a complete and successful response.
+func (c ReplicaCounts) HasShownPages() bool { return c.Served > c.Pageless }
 
 // ErrorCount counts the errors of one kind, for the daemon's log.
 type ErrorCount struct {

@@ -143,7 +143,7 @@ func (h *handler) openPage(name string, hasSlash bool) (f *file, isIndex bool, e
 // that browsers do not take a page for a script, and so that the ingress asks the other version during a deploy.
 // Browsers name text/html only when they open a page.
 func isRoute(name string, r *http.Request) bool {
-	if strings.HasPrefix(name+"/", "/"+wellKnown+"/") {
+	if strings.HasPrefix(name+"/", "/"+staticargs.WellKnown+"/") {
 		return false
 	}
 	return extensionOf(name) == "" || accepts(r, "Accept", "text/html")

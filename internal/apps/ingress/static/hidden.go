@@ -6,6 +6,8 @@ import (
 	"os"
 	"path"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/supervisor/staticargs"
 )
 
 // maxSearchedEntries bounds the time and the memory of FindHiddenPages.
@@ -25,7 +27,7 @@ func FindHiddenPages(ctx context.Context, site string, open func(string) (*os.Fi
 		entries, _ := folder.ReadDir(remaining) // The entries before an error still count.
 		folder.Close()
 		remaining -= len(entries)
-		if name != "" && isDotName(path.Base(name)) {
+		if name != "" && staticargs.IsDotName(path.Base(name)) {
 			if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == indexPage }) {
 				hidden = append(hidden, name)
 			}

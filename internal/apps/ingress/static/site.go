@@ -18,13 +18,8 @@ import (
 )
 
 const (
-	appFile = "supvisors.conf"
 	// sharedFolder is the folder in the app's path to which the links of the option shared lead.
 	sharedFolder = "shared"
-	// maxAppFileBytes is the size limit of an app file or an overlay.
-	maxAppFileBytes = 1 << 20
-	// wellKnown is the only name with a leading dot that is served. See RFC 8615.
-	wellKnown = ".well-known"
 
 	buildAdvice = "build it before the deploy or in prepare, and check that neither exclude nor .gitignore leaves it out"
 )
@@ -93,11 +88,9 @@ func (s *site) isShared(real string) bool {
 func isEmpty(folder string) bool {
 	entries, err := os.ReadDir(folder)
 	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		return !isDotName(e.Name()) && (!e.IsDir() || !isEmpty(path.Join(folder, e.Name())))
+		return !staticargs.IsDotName(e.Name()) && (!e.IsDir() || !isEmpty(path.Join(folder, e.Name())))
 	})
 }
-
-func isDotName(name string) bool { return strings.HasPrefix(name, ".") && name != wellKnown }
 
 // A file is an open regular file of a site.
 type file struct {
@@ -110,7 +103,7 @@ type file struct {
 
 // open opens a clean path in the site, which begins with a slash.
 func (s *site) open(name string) (*file, error) {
-	if isPrivate(name) {
+	if staticargs.IsPrivate(name) {
 		return nil, fmt.Errorf("%w, because its name is private", errRefused)
 	}
 	// Unlike an ordinary open, O_PATH neither waits for a FIFO nor starts a device.
@@ -133,7 +126,7 @@ func (s *site) open(name string) (*file, error) {
 		return nil, errIsFolder
 	case stat.Mode&unix.S_IFMT != unix.S_IFREG:
 		return nil, fmt.Errorf("%w, because it is not a regular file", errRefused)
-	case extensionOf(real) == ".php", extensionOf(real) == ".phtml": // Builds copy such scripts, with their passwords.
+	case staticargs.IsScript(real):
 		return nil, fmt.Errorf("%w, because visitors would get the source of a PHP script", errRefused)
 	}
 	readable, err := openDescriptor(descriptorPath(fd), unix.O_RDONLY)
@@ -146,7 +139,7 @@ func (s *site) open(name string) (*file, error) {
 		id:       newContentID(&stat),
 		modified: time.Unix(stat.Mtim.Unix()),
 	}
-	if isOverlay(f) {
+	if staticargs.IsOverlay(real, f.id.size, func() ([]byte, error) { return io.ReadAll(f.newReader()) }) {
 		f.Close()
 		return nil, fmt.Errorf("%w, because it configures an app", errRefused)
 	}
@@ -157,41 +150,10 @@ func (s *site) open(name string) (*file, error) {
 func (s *site) isPublic(real string) bool {
 	for _, top := range []string{s.realFolder, s.realAppPath} {
 		if rest, isInside := strings.CutPrefix(real+"/", top+"/"); isInside {
-			return !isPrivate(rest) && !slices.Contains(s.realPrivateFiles, real)
+			return !staticargs.IsPrivate(rest) && !slices.Contains(s.realPrivateFiles, real)
 		}
 	}
 	return false
-}
-
-// isPrivate reports whether a path has a dot file, the app file, or a copy such as supvisors.conf.bak.
-func isPrivate(name string) bool {
-	for segment := range strings.SplitSeq(name, "/") {
-		if isDotName(segment) || strings.HasPrefix(strings.ToLower(segment), appFile) {
-			return true
-		}
-	}
-	return false
-}
-
-// appSections holds the beginnings of the section headers of an app file.
-var appSections = []string{"[app:", "[program:", "[program-default]", "[eventlistener:", "[template:", "[notify"}
-
-// isOverlay reports whether a configuration file has a section of an app file. The server must check the content,
-// because only the client knows which overlays a deploy has used, and the folder may also hold overlays for other
-// deploys. An unreadable file counts as an overlay.
-func isOverlay(f *file) bool {
-	extension := extensionOf(f.Name())
-	if extension != ".conf" && extension != ".ini" || f.id.size > maxAppFileBytes {
-		return false
-	}
-	text, err := io.ReadAll(f.newReader())
-	for line := range strings.Lines(string(text)) {
-		line = strings.TrimLeft(line, " \t\ufeff")
-		if slices.ContainsFunc(appSections, func(start string) bool { return strings.HasPrefix(line, start) }) {
-			return true
-		}
-	}
-	return err != nil
 }
 
 // newReader returns a reader with its own offset, which ends at the size that the file had when it was opened.

@@ -1,14 +1,15 @@
 package draft
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/envfile"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // EnvFile is an environment file as the daemon parses it. Its values never appear in the importer's output.
@@ -41,14 +42,12 @@ func ReadEnvFile(path string) (EnvFile, error) {
 	if err != nil {
 		return file, ReadError(path, err)
 	}
-	if slices.Contains(data, 0) {
-		file.warnings = []envfile.Warning{{
-			Line: 1,
-			Text: "the file has a zero byte, so each start fails: save it as UTF-8",
-		}}
+	text, err := textfile.Decode(path, string(data))
+	if bad, ok := errors.AsType[*textfile.Error](err); ok {
+		file.warnings = []envfile.Warning{{Line: bad.Line, Text: "each start fails, because " + bad.Err.Error()}}
 		return file, nil
 	}
-	file.Variables, file.warnings = envfile.Parse(string(data))
+	file.Variables, file.warnings = envfile.Parse(text)
 	for _, v := range file.Variables {
 		file.Values[v.Name] = v.Value
 	}

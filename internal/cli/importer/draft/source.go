@@ -10,9 +10,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // maxFileSize limits the size of an input file, so that a large log or archive is not loaded into memory.
@@ -60,29 +59,20 @@ func ReadError(path string, err error) error {
 	return fmt.Errorf("%s: cannot read it: %w", path, cmp.Or(errors.Unwrap(err), err))
 }
 
-// decode converts UTF-8 or UTF-16 data to a Source. It tolerates other encodings only in comments, because
-// guessing the wrong encoding would change a command.
+// decode converts the content of a file to a Source. Only comments may have bytes that are not UTF-8.
 func decode(path string, data []byte) (f Source, err error) {
 	f.Path = path
 	if len(data) > maxFileSize {
 		return f, fmt.Errorf("%s: it has more than %d MB. Check the path", path, maxFileSize>>20)
 	}
-	text := string(data)
-	// A zero byte near the start indicates UTF-16, with or without a byte-order mark.
-	if zero := strings.IndexByte(text, 0); zero >= 0 && zero < 4 {
-		order := unicode.Endianness(zero%2 == 1)
-		// The decoder replaces invalid input with U+FFFD instead of failing.
-		text, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().String(text)
-		text = strings.ReplaceAll(text, "\ufffd", "\xff")
-	}
+	text, err := textfile.Decode(path, string(data))
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	for line := range strings.Lines(text) {
 		line = strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "\ufeff")
 		f.Lines = append(f.Lines, line)
 		comment := strings.IndexAny(strings.TrimSpace(line), "#;") == 0
-		if err == nil && (!comment && !utf8.ValidString(line) || strings.Contains(line, "\x00")) {
-			err = fmt.Errorf("%s:%d: the line is not in UTF-8. Save the file as UTF-8, for example with iconv", path,
-				len(f.Lines))
+		if err == nil && !comment && !utf8.ValidString(line) {
+			err = fmt.Errorf("%s:%d: the line is not in UTF-8. Save the file as UTF-8", path, len(f.Lines))
 		}
 	}
 	return f, err

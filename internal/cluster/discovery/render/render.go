@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/discovery"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/lib/safepath"
+	"github.com/supvisors/supvisors/internal/lib/textfile"
 )
 
 // MaxText is the maximum size of a template's source and of its output, in bytes.
@@ -37,7 +38,8 @@ func Load(cfg *config.Config) (all []Template, err error) {
 	var problems []config.Problem
 	for _, section := range cfg.Templates {
 		t := Template{Template: section}
-		if err := t.parse(); err != nil {
+		isOwn := t.Pos.File == cfg.Path || slices.Contains(cfg.Included, t.Pos.File)
+		if err := t.parse(isOwn); err != nil {
 			problems = append(problems, config.Problem{
 				Pos:     t.Pos,
 				Section: t.Section(),
@@ -53,7 +55,9 @@ func Load(cfg *config.Config) (all []Template, err error) {
 	return all, nil
 }
 
-func (t *Template) parse() error {
+// parse reads the source. isOwn is false for the template of an app or a set, which may have any bytes because
+// releases up to 0.7 have stored them unchecked.
+func (t *Template) parse(isOwn bool) error {
 	file, _, err := safepath.OpenRegular(t.Source)
 	if err != nil {
 		return err
@@ -64,7 +68,10 @@ func (t *Template) parse() error {
 		return err
 	}
 	t.SourceSum = fmt.Sprintf("%x", sha256.Sum256(text.buffer.Bytes()))
-	source := strings.TrimPrefix(text.buffer.String(), "\ufeff")
+	source, err := textfile.Decode(t.Source, text.buffer.String())
+	if err != nil && isOwn {
+		return err
+	}
 	t.parsed, err = template.New(t.Source).Funcs(functions("", nil)).Parse(source)
 	if err != nil {
 		return trimErrorPrefix(err)

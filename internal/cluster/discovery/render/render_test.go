@@ -18,7 +18,7 @@ import (
 func parsed(t *testing.T, source string) *Template {
 	t.Helper()
 	tmpl := &Template{Template: config.Template{Source: filepath.Join(t.TempDir(), "source")}}
-	if err := errors.Join(os.WriteFile(tmpl.Source, []byte(source), 0o600), tmpl.parse()); err != nil {
+	if err := errors.Join(os.WriteFile(tmpl.Source, []byte(source), 0o600), tmpl.parse(true)); err != nil {
 		t.Fatal(err)
 	}
 	return tmpl
@@ -86,7 +86,29 @@ func TestSourceIsFIFO(t *testing.T) {
 	if err := unix.Mkfifo(tmpl.Source, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := tmpl.parse(); !errors.Is(err, safepath.ErrNotRegular) {
+	if err := tmpl.parse(true); !errors.Is(err, safepath.ErrNotRegular) {
 		t.Errorf("got %v, want %v", err, safepath.ErrNotRegular)
+	}
+}
+
+func TestEncodingsOfSource(t *testing.T) {
+	for _, test := range []struct{ source, section, want string }{
+		{source: "\xff\xfe{\x00{\x001\x00}\x00}\x00", section: "own.conf", want: "1"},
+		{source: "a\x00", section: "own.conf"},
+		{source: "a\x00", section: "set.conf", want: "a\x00"},
+	} {
+		section := config.Template{Source: filepath.Join(t.TempDir(), "source")}
+		section.Pos.File = test.section
+		if err := os.WriteFile(section.Source, []byte(test.source), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		all, err := Load(&config.Config{Path: "own.conf", Templates: []config.Template{section}})
+		var got []byte
+		if err == nil {
+			got, err = all[0].Text(t.Context(), "node", nil)
+		}
+		if string(got) != test.want || (err != nil) != (test.want == "") {
+			t.Errorf("%q in %s: got %q and %v, want %q", test.source, test.section, got, err, test.want)
+		}
 	}
 }

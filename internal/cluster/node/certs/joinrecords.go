@@ -13,8 +13,7 @@ import (
 
 // A JoinRecord is what all nodes know about a join token. Only the issuer's [Tokens] can admit a host.
 type JoinRecord struct {
-	// Issuer is the key of the node that accepts the token. It is empty while that node runs an earlier release, which
-	// ignores these records.
+	// Issuer is the key of the node that accepts the token. It is empty until that node's own record has arrived.
 	Issuer string `json:"issuer,omitempty"`
 	// Until is when the token expires, in Unix milliseconds.
 	Until int64 `json:"until"`
@@ -23,7 +22,7 @@ type JoinRecord struct {
 	Revoked bool `json:"revoked,omitempty"`
 	// Admitted has the sorted keys of the nodes that have joined with the token.
 	Admitted []string `json:"admitted,omitempty"`
-	// Origin is zero if a node of an earlier release was asked for the token.
+	// Origin is zero for a token that an older release has stored.
 	Origin Origin `json:"origin,omitzero"`
 }
 

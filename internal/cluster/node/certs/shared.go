@@ -20,7 +20,8 @@ type Shared struct {
 	Nodes map[string]Member `json:"nodes"`
 	// Revoked maps key fingerprints to revoked nodes. Entries are never removed.
 	Revoked map[string]Member `json:"revoked"`
-	// Endorsements maps key fingerprints to the proof of who enrolled the node. Earlier releases make and relay none.
+	// Endorsements maps key fingerprints to the proof of who enrolled the node. The state that older releases have
+	// stored lacks some or all of them.
 	Endorsements map[string]Endorsement `json:"endorsements,omitempty"`
 	// JoinTokens describes the join tokens of all nodes.
 	JoinTokens JoinRecords `json:"join_tokens,omitempty"`
@@ -44,13 +45,18 @@ type Member struct {
 	// Authority is true if the node has the CA key. For a revoked node, it is true if the node has ever had it.
 	Authority bool `json:"authority,omitempty"`
 	// Checked is true if the node verified, when it took this name, that no other host with its key was
-	// running. Earlier releases did not check and leave it false.
+	// running. It is false in the entries that older releases have stored.
 	Checked bool `json:"checked,omitempty"`
-	// Joined is when the node joined, in Unix milliseconds. It is 0 for the first node and for nodes that
-	// joined under an earlier release.
+	// Joined is when the node joined, in Unix milliseconds. It is 0 for the first node and in the entries that
+	// older releases have stored.
 	Joined int64 `json:"joined,omitempty"`
 	// Removed is true if a user has removed the node from the cluster. No other node expects it, and it stays out.
 	Removed bool `json:"removed,omitempty"`
+	// IsFinal is true if the removal revokes the node's certificate. In Shared.Nodes, that revocation waits until the node
+	// has learned of its removal. It is false for the removals that releases up to 0.7 have made.
+	IsFinal bool `json:"final,omitempty"`
+	// Protocol is the protocol number of the node's daemon. It is 0 for releases up to 0.7.
+	Protocol int `json:"protocol,omitempty"`
 }
 
 // removalStep is the amount by which a removal or readmission raises Member.Change. A node raises it by one for each
@@ -60,6 +66,7 @@ const removalStep = 10_000
 // WithRemoved returns the next version of m, after a user has removed or readmitted the node.
 func (m Member) WithRemoved(isRemoved bool) Member {
 	m.Removed = isRemoved
+	m.IsFinal = false
 	m.Change += removalStep
 	return m
 }
@@ -67,6 +74,24 @@ func (m Member) WithRemoved(isRemoved bool) Member {
 // HasSameEndpoint reports whether two entries have the same identifier and the same address.
 func (m Member) HasSameEndpoint(other Member) bool {
 	return m.Identifier == other.Identifier && m.Address == other.Address
+}
+
+func (m Member) hasName(name string) bool { return m.Nick == name || m.Identifier == name }
+
+// merge returns the newer of two entries for one node. It takes IsFinal from the older entry if both describe the same
+// removal, and Protocol if both have the same version, because a node with release 0.7 drops these fields.
+func (m Member) merge(other Member) Member {
+	newer, older := m, other
+	if other.isNewer(m) {
+		newer, older = other, m
+	}
+	if newer.Removed && newer.Change-older.Change < removalStep {
+		newer.IsFinal = newer.IsFinal || older.IsFinal
+	}
+	if newer.Change == older.Change {
+		newer.Protocol = max(newer.Protocol, older.Protocol)
+	}
+	return newer
 }
 
 // isNewer reports whether m wins over another entry for the same node. Ties are broken deterministically, so
@@ -113,15 +138,26 @@ func (s Shared) Merge(other Shared) (merged Shared, changed bool) {
 		changed = true
 	}
 	for key, m := range other.Revoked {
-		// The node that has revoked a holder may not have known that it had the CA key.
-		if now, known := merged.Revoked[key]; !known || m.Authority && !now.Authority {
+		now, known := merged.Revoked[key]
+		if known {
+			// The node that has revoked it may not have known that it had the CA key, or that it was removed.
+			flags := m
+			m = now
+			m.Authority = m.Authority || flags.Authority
+			m.Removed = m.Removed || flags.Removed
+			m.IsFinal = m.IsFinal || flags.IsFinal
+		}
+		if !known || m != now {
 			merged = merged.Revoke(key, m)
 			changed = true
 		}
 	}
 	for key, m := range other.Nodes {
 		now, known := merged.Nodes[key]
-		if _, revoked := merged.Revoked[key]; !revoked && (!known || m.isNewer(now)) {
+		if known {
+			m = now.merge(m)
+		}
+		if _, revoked := merged.Revoked[key]; !revoked && (!known || m != now) {
 			merged = merged.With(key, m)
 			changed = true
 		}
@@ -174,18 +210,21 @@ func (s Shared) WithSecrets(list ...string) Shared {
 // Find returns the keys of the nodes whose nick or identifier is name.
 func (s Shared) Find(name string) (keys []string) {
 	for key, m := range s.Nodes {
-		if m.Nick == name || m.Identifier == name {
+		if m.hasName(name) {
 			keys = append(keys, key)
 		}
 	}
 	return keys
 }
 
-// RevokedByIdentifier returns the nodes that were revoked and have not joined again, keyed by identifier.
+// RevokedByIdentifier returns the nodes that were revoked and have not joined again, keyed by identifier. Of
+// several nodes with one identifier, it returns the one that joined last.
 func (s Shared) RevokedByIdentifier() map[string]Member {
 	out := map[string]Member{}
 	for _, m := range s.Revoked {
-		out[m.Identifier] = m
+		if m.Joined >= out[m.Identifier].Joined {
+			out[m.Identifier] = m
+		}
 	}
 	for _, m := range s.Nodes {
 		delete(out, m.Identifier)

@@ -18,10 +18,10 @@ type StoredApps struct {
 	Cluster string       `json:"cluster,omitempty"`
 	Names   []string     `json:"names,omitempty"`
 	Ports   []FixedPorts `json:"ports,omitempty"`
-	// CanSendVersions is false in the requests of older releases. Join sets it.
-	CanSendVersions bool `json:"can_send_versions,omitempty"`
 	// Versions has an element for each name. It is too large for the request itself; see joinRequest.HasVersions.
 	Versions []AppVersion `json:"-"`
+
+	release07Apps
 }
 
 // FixedPorts is the range of ports that the configuration of an app gives to one of its programs.

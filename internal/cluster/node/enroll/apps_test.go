@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -42,28 +41,5 @@ func TestAppCheckGetsLargeVersions(t *testing.T) {
 	admission, err := Join(t.Context(), one.singleUseToken(), two)
 	if err != nil || !slices.Equal(admission.Warnings, []string{"a warning"}) {
 		t.Errorf("Join gives the warnings %q and the error %v", admission.Warnings, err)
-	}
-}
-
-func TestOnlyHarmlessOlderReleaseJoins(t *testing.T) {
-	one := founder(t)
-	token := one.singleUseToken()
-	// Neither release says anything about apps in this request. Each run of the command has a new key.
-	newRequest := func() joinRequest {
-		two := newcomer("two", listen(t))
-		request, _, err := two.certificateRequest()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return joinRequest{Newcomer: two, Token: token.Secret, Request: string(request)}
-	}
-	for range 2 {
-		_, err := post(t.Context(), token.ClientTLS(), token.Address, JoinPath, newRequest()) // 0.1 tries only once.
-		if err == nil || !strings.Contains(err.Error(), "upgrade") || len(one.Shared().Nodes) != 1 {
-			t.Fatalf("release 0.1 gets the error %v, and the members are %v", err, one.Shared().Nodes)
-		}
-	}
-	if _, err := postJoin(t.Context(), token, newRequest()); err != nil || len(one.Shared().Nodes) != 2 {
-		t.Errorf("release 0.2 gets the error %v, and the members are %v", err, one.Shared().Nodes)
 	}
 }

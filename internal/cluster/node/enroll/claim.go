@@ -3,7 +3,6 @@ package enroll
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"maps"
 	"sync/atomic"
@@ -44,15 +43,15 @@ func (m *Manager) claimIdentity(ctx context.Context) error {
 	if known.HasSameEndpoint(m.self()) {
 		return nil
 	}
-	// Earlier releases let a copy overwrite the entry of its original. The original, whose name is in the
-	// certificate, takes such an unchecked entry back without probing the other host.
+	// In the state that older releases have stored, a copy may have overwritten the entry of its original. The original,
+	// whose name is in the certificate, takes such an unchecked entry back without probing the other host.
 	if known.Checked || m.Node.IsIssuedFor(known) || !m.Node.IsIssuedFor(m.self()) {
 		isRunning, err := m.isKeyInUseAt(ctx, known.Address)
 		switch {
 		case err != nil:
 			return err
 		case isRunning && known.Identifier == m.self().Identifier:
-			// Both hosts have the same name. Gossip resolves that by making the host that started later wait.
+			// Both hosts have the same name. Gossip resolves that by making one of them wait.
 			return nil
 		case isRunning:
 			return m.markAsCopy(known)
@@ -82,9 +81,7 @@ func (m *Manager) isKeyInUseAt(ctx context.Context, address string) (bool, error
 	if !same.Load() {
 		return false, nil
 	}
-	if errors.Is(err, certs.ErrRevoked) {
-		m.markSelfRevoked()
-	}
+	m.noteRefusal(err)
 	var response message
 	if err == nil {
 		err = response.read(data)

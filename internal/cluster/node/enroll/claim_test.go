@@ -185,7 +185,7 @@ func TestOldState(t *testing.T) {
 	}
 }
 
-// TestStolenPlace covers an entry that an earlier release gave to a clone. The original must get the entry back
+// TestStolenPlace covers a stored entry that an older release gave to a clone. The original must get the entry back
 // at startup, even though the clone is running.
 func TestStolenPlace(t *testing.T) {
 	one := founder(t)

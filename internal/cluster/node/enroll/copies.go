@@ -18,9 +18,12 @@ func (e *CopyError) Error() string {
 		e.Of.Nick, e.Of.Address)
 }
 
-// ExclusionReason returns [certs.ErrRevoked] or a [*CopyError] if this node may not take part in its cluster,
-// and nil otherwise.
+// ExclusionReason returns [certs.ErrRemoved], [certs.ErrRevoked] or a [*CopyError] if this node may not take part in its
+// cluster, and nil otherwise.
 func (m *Manager) ExclusionReason() error {
+	if m.IsRemovedForGood() {
+		return certs.ErrRemoved
+	}
 	if m.Node.Revoked(m.Node.Key()) {
 		return certs.ErrRevoked
 	}

@@ -13,9 +13,7 @@ import (
 
 // A link is the kept connection from one to two in a large cluster.
 type link struct {
-	one, two *host
-	// isOld hides the fields of a request that release 0.4 does not know.
-	isOld           bool
+	one, two        *host
 	requests, bytes int
 }
 
@@ -33,9 +31,6 @@ func (l *link) RoundTrip(r *http.Request) (*http.Response, error) {
 	var request message
 	if err := json.NewDecoder(r.Body).Decode(&request); err != nil {
 		return nil, err
-	}
-	if l.isOld {
-		request = message{Shared: request.Shared}
 	}
 	data, err := post(r.Context(), l.one.Node.Client(), l.two.address, Path, request)
 	if err != nil {
@@ -92,9 +87,8 @@ func TestOnlyChangesTravelInLargeCluster(t *testing.T) {
 
 func TestWholeStateFollowsDeltaThatDoesNotSuffice(t *testing.T) {
 	for name, disturb := range map[string]func(*link){
-		"both have news":  func(l *link) { l.two.revokeLocally("n1") },
-		"peer restarted":  func(l *link) { l.two.history = history{} },
-		"peer downgraded": func(l *link) { l.isOld = true },
+		"both have news": func(l *link) { l.two.revokeLocally("n1") },
+		"peer restarted": func(l *link) { l.two.history = history{} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLink(t)

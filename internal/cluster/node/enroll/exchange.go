@@ -75,6 +75,8 @@ func postThrough(ctx context.Context, transport http.RoundTripper, address, path
 	switch {
 	case err != nil:
 		return nil, err
+	case resp.StatusCode == http.StatusGone && resp.Header.Get(removedHeader) != "":
+		return nil, errRemovalNotice
 	case resp.StatusCode == http.StatusGone:
 		return nil, certs.ErrRevoked
 	case resp.StatusCode != http.StatusOK:
@@ -121,10 +123,8 @@ func (m *Manager) syncOnce(ctx context.Context, address string) (known certs.Mem
 	}
 	data, err := post(ctx, m.Node.Client(), address, Path, msg)
 	m.noteAuthorityOf(address, err)
-	if errors.Is(err, certs.ErrRevoked) {
-		m.markSelfRevoked()
-	}
 	if err != nil {
+		m.noteRefusal(err)
 		return known, err
 	}
 	var response message
@@ -145,19 +145,16 @@ func (m *Manager) syncOnce(ctx context.Context, address string) (known certs.Mem
 	return known, nil
 }
 
-// markSelfRevoked records that this node was revoked, after a peer has reported that.
-func (m *Manager) markSelfRevoked() {
-	m.log.Error(certs.ErrRevoked.Error())
-	_ = m.update(func(s certs.Shared) (certs.Shared, error) { return s.Revoke(m.Node.Key(), m.self()), nil })
-}
-
 // ServeHTTP handles the requests that Sync sends. It responds with 410 to a revoked node, and with 401 to a
-// client that is not a cluster node.
+// client that is not a cluster node. A node that is removed for good refuses all requests.
 func (m *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	cert, refused := m.Node.Peer(r.TLS)
 	switch {
+	case m.IsRemovedForGood():
+		http.Error(w, certs.ErrRemoved.Error(), http.StatusConflict)
+		return
 	case errors.Is(refused, certs.ErrRevoked):
-		http.Error(w, refused.Error(), http.StatusGone)
+		m.serveRevoked(w, r)
 		return
 	case errors.Is(refused, certs.ErrUnlisted):
 		m.serveUnlisted(w, r)
@@ -204,6 +201,7 @@ func (m *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if refused == nil {
 		m.mergeMessage(request)
+		m.revokeIfInformed(certs.KeyOf(cert), request.Shared)
 		if request.Checksum != "" && response.Certificate == "" {
 			response = m.describeState(request.Checksum)
 		} else {

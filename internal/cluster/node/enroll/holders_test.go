@@ -1,7 +1,6 @@
 package enroll
 
 import (
-	"crypto/tls"
 	"errors"
 	"net/http"
 	"os"
@@ -41,18 +40,6 @@ func (h *host) revokeUnnoticed(other *host) {
 	h.mergeShared(certs.Shared{}.Revoke(other.Node.Key(), other.self()))
 }
 
-// downgrade moves h to an address at which it ignores holder requests, as earlier releases do.
-func (h *host) downgrade(observer *host) {
-	ln := listen(h.t)
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { reply(w, message{}) })}
-	go server.Serve(tls.NewListener(ln, h.Node.Server()))
-	h.t.Cleanup(func() { server.Close() })
-	entry := h.Shared().Nodes[h.Node.Key()]
-	entry.Address = ln.Addr().String()
-	entry.Change++
-	observer.mergeShared(certs.Shared{}.With(h.Node.Key(), entry))
-}
-
 func TestHoldersFollowTheKeyFile(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")
@@ -67,12 +54,11 @@ func TestHoldersFollowTheKeyFile(t *testing.T) {
 
 func TestHandOverSkipsUnfitMembers(t *testing.T) {
 	one := founder(t)
-	absent, broken, earlier := one.add("absent"), one.add("broken"), one.add("earlier")
+	absent, broken := one.add("absent"), one.add("broken")
 	one.copyKeyTo(absent)
 	one.syncWith(absent)
 	absent.ln.Close()
 	mustSucceed(t, os.Mkdir(broken.dir.Path(certs.AuthorityKey), 0o700))
-	earlier.downgrade(one)
 	if err := one.HandOverAuthority(t.Context(), "one:1"); err == nil || !strings.Contains(err.Error(), "broken (") {
 		t.Fatalf("got %v, want a refusal that names the members", err)
 	}
@@ -80,18 +66,6 @@ func TestHandOverSkipsUnfitMembers(t *testing.T) {
 	mustSucceed(t, one.HandOverAuthority(t.Context(), "one:1"))
 	one.wantHolders("absent", "fit", "one")
 	fit.add("next")
-}
-
-func TestLastHolderOfEarlierReleaseStays(t *testing.T) {
-	one := founder(t)
-	two := one.add("two")
-	mustSucceed(t, two.HandOverAuthority(t.Context(), "one:1"))
-	one.downgrade(two)
-	if err := two.HandOverAuthority(t.Context(), "one:1"); !errors.Is(err, errEarlierRelease) {
-		t.Errorf("got %v, want %v", err, errEarlierRelease)
-	}
-	one.copyKeyTo(two)
-	mustSucceed(t, two.HandOverAuthority(t.Context(), "one:1"))
 }
 
 func TestRemovedHolderGivesUpTheKey(t *testing.T) {
@@ -212,27 +186,11 @@ func TestHandOverIsSkippedIfNotNeeded(t *testing.T) {
 	for name, prepare := range map[string]func(one *host) (leaving *host){
 		"the last node":          func(one *host) *host { return one },
 		"a node without the key": func(one *host) *host { defer one.ln.Close(); return one.add("two") },
-		"a holder beside one of an earlier release": func(one *host) *host {
-			two := one.add("two")
-			one.copyKeyTo(two)
-			two.downgrade(one)
-			return one
-		},
 	} {
 		leaving := prepare(founder(t))
 		if err := leaving.HandOverAuthority(t.Context(), leaving.self().Identifier); err != nil {
 			t.Errorf("%s: got %v, want that it may leave", name, err)
 		}
-	}
-}
-
-func TestHolderOfEarlierReleaseLeavesBesideAnotherHolder(t *testing.T) {
-	hosts := threeMembers(t)
-	one, two, three := hosts[0], hosts[1], hosts[2]
-	one.copyKeyTo(three)
-	one.downgrade(two)
-	if err := two.HandOverAuthority(t.Context(), "one:1"); err != nil {
-		t.Errorf("got %v, want that one may leave, because three has the key", err)
 	}
 }
 
@@ -242,6 +200,25 @@ func TestMemberKeepsTheKey(t *testing.T) {
 	mustSucceed(t, one.ReleaseAuthority(t.Context()))
 	if !one.hasAuthorityKey() || two.hasAuthorityKey() {
 		t.Error("the key has moved, want that only a removed node gives it up")
+	}
+}
+
+func TestRemovedNodeReleasesNoKeyThatItCannotHandOver(t *testing.T) {
+	for name, prepare := range map[string]func(one, two *host) (removed *host){
+		"it never had the key": func(_, two *host) *host { return two },
+		"the members refuse it": func(one, _ *host) *host {
+			one.revokeUnnoticed(one)
+			return one
+		},
+	} {
+		one := founder(t)
+		two := one.add("two")
+		one.ln.Close()
+		removed := prepare(one, two)
+		removed.SetRemoved(t.Context(), removed.Node.Nick(), true)
+		if err := removed.ReleaseAuthority(t.Context()); err != nil || !one.hasAuthorityKey() || two.hasAuthorityKey() {
+			t.Errorf("%s: got %v, want that the key stays where it is", name, err)
+		}
 	}
 }
 

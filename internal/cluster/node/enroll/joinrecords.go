@@ -27,7 +27,7 @@ func (m *Manager) RecordOrigin(ctx context.Context, token string, grant certs.Gr
 }
 
 // RevokeJoinTokens revokes the join tokens with these IDs. It returns those whose issuers have not confirmed that,
-// because they are absent or run an earlier release.
+// because they are absent or not known yet.
 func (m *Manager) RevokeJoinTokens(ctx context.Context, ids []string) (unconfirmed []string) {
 	revoked := certs.JoinRecords{}
 	for _, id := range ids {
@@ -80,7 +80,7 @@ func (m *Manager) publishJoinRecords(records certs.JoinRecords) {
 	}
 }
 
-// publishStoredTokens publishes the join tokens that an earlier release or a restore has left on this node.
+// publishStoredTokens publishes the join tokens that an older release has stored on this node, or a restore has left.
 func (m *Manager) publishStoredTokens() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -52,7 +52,7 @@ const (
 )
 
 // A ConflictError is a refusal with the HTTP status 409. If [Join] returns it, another node already has the
-// nick or the identifier of this host. Releases up to 0.6 refuse such a join with a plain error.
+// nick or the identifier of this host.
 type ConflictError struct{ error }
 
 // respondsWithKey reports whether the node with the given key accepts a connection at address.

@@ -26,8 +26,8 @@ func (m *Manager) SetRemoved(ctx context.Context, name string, isRemoved bool) {
 	m.syncAll(ctx, m.runningPeers())
 }
 
-// Readmit undoes the removal of this node. It first fetches the state of the other nodes, which may have changed the
-// gossip secret in the meantime.
+// Readmit undoes the removal of this node, unless it is final. It first fetches the state of the other nodes, which may
+// have changed the gossip secret in the meantime.
 func (m *Manager) Readmit(ctx context.Context) {
 	if !m.IsRemoved() {
 		return
@@ -35,8 +35,8 @@ func (m *Manager) Readmit(ctx context.Context) {
 	m.syncAll(ctx, m.Remaining())
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.mustLeave.Store(false)
 	if member, exists := m.Shared().Nodes[m.Node.Key()]; exists && m.ExclusionReason() == nil {
+		m.mustLeave.Store(false)
 		// The removal may have replaced an entry with a newer nick.
 		member.Nick = m.self().Nick
 		m.store(m.Shared().With(m.Node.Key(), member.WithRemoved(false)))
@@ -45,7 +45,9 @@ func (m *Manager) Readmit(ctx context.Context) {
 }
 
 // IsRemoved reports whether the shared state lists this node as removed.
-func (m *Manager) IsRemoved() bool { return m.Shared().Nodes[m.Node.Key()].Removed }
+func (m *Manager) IsRemoved() bool {
+	return m.Shared().Nodes[m.Node.Key()].Removed || m.IsRemovedForGood()
+}
 
 // Remaining returns the members that were not removed, except this node.
 func (m *Manager) Remaining() []certs.Member {
@@ -55,8 +57,18 @@ func (m *Manager) Remaining() []certs.Member {
 // MustLeave reports whether this node has learned from a peer that it was removed in its absence.
 func (m *Manager) MustLeave() bool { return m.mustLeave.Load() }
 
-// LeaveWanted returns a channel that receives a value when MustLeave becomes true.
+// LeaveWanted returns a channel that receives a value when this node learns of its removal, and again when it learns that
+// the removal is final.
 func (m *Manager) LeaveWanted() <-chan struct{} { return m.leaveWanted }
+
+// RepeatLeave makes LeaveWanted receive a value, because a step of the removal is left. It never blocks.
+func (m *Manager) RepeatLeave() { wakeup.Send(m.leaveWanted) }
+
+// requestLeave sets MustLeave.
+func (m *Manager) requestLeave() {
+	m.mustLeave.Store(true)
+	wakeup.Send(m.leaveWanted)
+}
 
 // noticeRemoval sets MustLeave if a merge has removed this node. If the two sides of a split have removed each other,
 // the last nodes stay, because none would be left to run the programs. The caller must hold m.mu.
@@ -64,8 +76,7 @@ func (m *Manager) noticeRemoval(before certs.Shared) {
 	if before.Nodes[m.Node.Key()].Removed || !m.IsRemoved() || len(m.Remaining()) == 0 {
 		return
 	}
-	m.mustLeave.Store(true)
-	wakeup.Send(m.leaveWanted)
+	m.requestLeave()
 }
 
 // BeforeGossip calls Sync, and returns an error if this node must not begin to gossip with the node at address. A

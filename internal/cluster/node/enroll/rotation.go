@@ -23,8 +23,6 @@ import (
 // one fails. Nodes recognize each other by their listed keys, so neither the old CA key nor an unexpired certificate
 // is needed.
 
-var errCannotRotate = errors.New("its release of supvisors is too old to replace the certificate authority")
-
 // Rotation describes a replacement of the authority. The lists have sorted nicks.
 type Rotation struct {
 	// Authority is the fingerprint of the new authority, and Certificate is the new content of ca.crt.
@@ -102,8 +100,6 @@ func (m *Manager) survey(ctx context.Context, plan *rotationPlan, force bool) er
 		switch err := errs[i]; {
 		case err == nil:
 			plan.participants = append(plan.participants, p)
-		case errors.Is(err, errCannotRotate):
-			return fmt.Errorf("upgrade %s first: %w", p.member.Nick, err)
 		case errors.Is(err, certs.ErrRevoked), p.key == m.Node.Key():
 			return err
 		case !isUnreachable && m.isRunning(p.member.Identifier):
@@ -220,8 +216,8 @@ func (m *Manager) sendStep(ctx context.Context, p participant, step rotationStep
 	switch {
 	case err != nil:
 		return rotationStatus{}, err
-	case response.RotationStatus == nil: // An earlier release ignores the request.
-		return rotationStatus{}, errCannotRotate
+	case response.RotationStatus == nil:
+		return rotationStatus{}, errIncompleteResponse
 	}
 	return *response.RotationStatus, nil
 }

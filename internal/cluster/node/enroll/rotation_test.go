@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -185,18 +184,6 @@ func TestRotationLeavesOutAbsentMemberOnlyIfForced(t *testing.T) {
 	if newer, _ := absent.Estranged(); !slices.Equal(newer, []string{"two"}) {
 		t.Errorf("the absent node has seen a newer authority on %v", newer)
 	}
-}
-
-func TestRotationRefusesEarlierRelease(t *testing.T) {
-	one, ln := founder(t), listen(t)
-	files, err := one.join("old", ln)
-	mustSucceed(t, err)
-	old, err := certs.NewNode(files[certs.AuthorityCert], files[certs.NodeCert], files[certs.NodeKey])
-	mustSucceed(t, err)
-	ignore := func(w http.ResponseWriter, _ *http.Request) { reply(w, message{}) }
-	go http.Serve(tls.NewListener(ln, old.Server()), http.HandlerFunc(ignore))
-	_, err = one.PrepareRotation(t.Context(), true)
-	expectRefusal(t, err, "upgrade old first")
 }
 
 func TestRevokedHolderCannotRotate(t *testing.T) {

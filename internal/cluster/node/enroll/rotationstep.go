@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/node/certs"
 	"github.com/supvisors/supvisors/internal/lib/disk"
@@ -96,6 +98,9 @@ func (m *Manager) changeAuthority(step rotationStep) error {
 	case step.Name == stepDrop:
 		err = m.Node.DropOldAuthorities(step.Renewed)
 		m.Conns.CloseDistrusted()
+		if err == nil {
+			m.unlistLeftOutHolders(step.Renewed)
+		}
 	default:
 		err = fmt.Errorf("a rotation has no step %q in this release of supvisors: "+
 			"run the same release on all nodes", step.Name)
@@ -105,6 +110,19 @@ func (m *Manager) changeAuthority(step rotationStep) error {
 	}
 	m.log.Info("trusted authorities have changed", "count", len(m.Node.Bundle()), "newest", next.Fingerprint())
 	return m.folder.Write(certs.AuthorityCert, m.Node.Bundle().PEM())
+}
+
+// unlistLeftOutHolders records that only the renewed nodes can have the new CA key, so that the cluster replaces a holder
+// that has missed the rotation. The caller must hold m.mu.
+func (m *Manager) unlistLeftOutHolders(renewed []string) {
+	for key, member := range m.Shared().Holders() {
+		if !slices.Contains(renewed, key) {
+			member.Authority = false
+			member.Change++
+			m.store(m.Shared().With(key, member))
+		}
+	}
+	m.keyDeletedAt = time.Time{} // No user has deleted these keys, so the refill need not wait.
 }
 
 // useAuthority installs the node's new certificate, and replaces or deletes the CA key. The caller must hold m.mu.

@@ -30,11 +30,12 @@ var (
 )
 
 // Revoke permanently revokes the node with the given nick or identifier, notifies the running nodes, and
-// rotates the gossip secret. If the rotation fails, the node stays revoked.
+// rotates the gossip secret. If the rotation fails, the node stays revoked. For a node that its removal has revoked,
+// Revoke only rotates the secret.
 func (m *Manager) Revoke(ctx context.Context, name string, running map[string]bool) error {
 	revoke := func(s certs.Shared) (certs.Shared, error) {
 		keys := s.Find(name)
-		if len(keys) == 0 {
+		if _, isRemoved := s.FindRemoved(name); len(keys) == 0 && !isRemoved {
 			return s, ErrUnknown
 		}
 		if slices.Contains(keys, m.Node.Key()) {

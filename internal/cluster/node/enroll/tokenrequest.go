@@ -24,7 +24,8 @@ func (m *Manager) RequestJoinToken(ctx context.Context, expires time.Duration, u
 		return token, err
 	}
 	request := message{TokenRequest: &tokenRequest{Expires: expires, Uses: uses}}
-	for _, member := range m.Remaining() {
+	// A holder that is down could delay the request until it times out, so the running nodes come first.
+	for _, member := range m.runningFirst(m.Remaining()) {
 		if !member.Authority {
 			continue
 		}
@@ -33,14 +34,25 @@ func (m *Manager) RequestJoinToken(ctx context.Context, expires time.Duration, u
 		if callErr == nil {
 			callErr = response.read(data)
 		}
-		if callErr != nil {
-			err = fmt.Errorf("%s has %s and must be up to issue a join token: %w",
-				member.Nick, certs.AuthorityKey, callErr)
-		} else if response.Token != "" { // An earlier release ignores the request.
+		if callErr == nil {
 			return response.Token, nil
 		}
+		err = fmt.Errorf("%s has %s and must be up to issue a join token: %w", member.Nick, certs.AuthorityKey, callErr)
 	}
 	return "", err
+}
+
+// runningFirst returns the members that run, followed by the others.
+func (m *Manager) runningFirst(members []certs.Member) []certs.Member {
+	var running, others []certs.Member
+	for _, member := range members {
+		if m.isRunning(member.Identifier) {
+			running = append(running, member)
+		} else {
+			others = append(others, member)
+		}
+	}
+	return append(running, others...)
 }
 
 // serveTokenRequest issues a join token for the node with the given nick, whose certificate is valid.

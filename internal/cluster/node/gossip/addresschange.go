@@ -50,10 +50,13 @@ func (m *Membership) CurrentAddr() netip.AddrPort { return *m.address.current.Lo
 func (m *Membership) InitialAddr() netip.AddrPort { return m.cfg.InitialAddr }
 
 // Tick triggers a check of this node's address if the address may be wrong, because the node has peers and none of them
-// reaches it. The node calls Tick once per tick.
+// reaches it, or if it may lead to another host. The node calls Tick once per tick.
 func (m *Membership) Tick() {
 	if m.address.needsPolling.Load() || !m.isReached() && len(m.peerAddrs()) > 0 {
 		wakeup.Send(m.address.recheck)
+	}
+	if !m.isReached() {
+		m.loop.inbox.put(ownAddressDoubted{})
 	}
 }
 
@@ -179,13 +182,14 @@ func (m *Membership) changeAddress(to netip.AddrPort) {
 	}
 	m.signalMetaChanged()
 	m.loop.inbox.put(AddressChanged{Addr: to.String()})
-	wakeup.Send(m.rejoiner.wake)
+	m.rejoiner.tryNow()
 }
 
-// locate returns the current address of a node, which may differ from the address that memberlist knows.
+// locate returns the current address of a node, which may differ from the address that memberlist knows. It does not
+// lead to another run of the name, whose responses would keep the entry of a dead or hidden run alive.
 func (m *Membership) locate(to memberlist.Address) string {
 	for _, p := range m.Members() {
-		if p.Name == to.Name {
+		if p.Name == to.Name && p.formerAddr == to.Addr {
 			return p.Addr
 		}
 	}

@@ -29,6 +29,8 @@ type testCluster struct {
 	logs  *logBuffer
 	edit  func(i int, c *Config) // edit modifies the configuration of node i. It may be nil.
 	size  int                    // size is the number of configured nodes.
+	// wrap modifies the handler that serves the log of each node. It may be nil.
+	wrap func(http.Handler) http.Handler
 }
 
 // testNode is one run of a node.
@@ -233,7 +235,11 @@ func (c *testCluster) build(i int, epoch string) *testNode {
 	mux := http.NewServeMux()
 	mux.HandleFunc(eventsPath, func(w http.ResponseWriter, r *http.Request) {
 		m := n.serves.Load()
-		m.cfg.Keyring.RequireSignature(m.Handler(), logger).ServeHTTP(w, r)
+		handler := m.Handler()
+		if c.wrap != nil {
+			handler = c.wrap(handler)
+		}
+		m.cfg.Keyring.RequireSignature(handler, logger).ServeHTTP(w, r)
 	})
 	n.server = listener.NewServer(mux, logger)
 	go n.server.Serve(n.split.HTTP)

@@ -33,6 +33,8 @@ type Config struct {
 	InitialAddr netip.AddrPort
 	// WasReached is true if peers reached this node at Advertise before an in-place upgrade.
 	WasReached bool
+	// NameTaken is the result of [Membership.NameTaken] before an in-place upgrade.
+	NameTaken NameTaken
 	// HostWatcher detects changes of the advertised address. If it is nil, the address never changes.
 	HostWatcher *HostWatcher
 	// Meta is the metadata that this node advertises initially. Meta.Epoch must equal Log.Epoch.
@@ -59,6 +61,9 @@ type Config struct {
 	// Conns tracks the TLS connections to peers. It may be nil.
 	Conns *listener.PeerConns
 
+	// IsIsolated reports whether this node has published that it isolates the named peer. If it is nil, no peer is
+	// isolated. See older.go.
+	IsIsolated func(name string) bool
 	// Notify is called with every event; see the package documentation. It may block, but must return
 	// eventually, and must not call Leave or Shutdown.
 	Notify func(Event)

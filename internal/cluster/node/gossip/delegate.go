@@ -25,9 +25,6 @@ type (
 	}
 	// probeOverdue reports that a peer has not responded to the first pings of a probe.
 	probeOverdue struct{ peer *peer }
-	// nameConflict reports another host that uses the name of this node.
-	nameConflict struct{ member }
-	checkName    struct{}
 	// pendingBroadcast wakes the loop because memberlist may have messages to broadcast.
 	pendingBroadcast struct{}
 	resync           struct{ name string }
@@ -39,11 +36,13 @@ type (
 type member struct {
 	name, addr string
 	meta       Meta
+	// initialAddr is the address under which memberlist knows the node. It differs from addr after an address change.
+	initialAddr string
 }
 
 func memberOf(n *memberlist.Node) member {
 	meta := decodeMeta(n.Meta)
-	return member{name: n.Name, addr: cmp.Or(meta.Addr, n.Address()), meta: meta}
+	return member{name: n.Name, addr: cmp.Or(meta.Addr, n.Address()), meta: meta, initialAddr: n.Address()}
 }
 
 // inbox is an unbounded message queue. Its put method never blocks, because memberlist holds its locks during

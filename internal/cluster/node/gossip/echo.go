@@ -7,7 +7,7 @@ import (
 
 // memberlist waits only a fraction of a second for the response to a ping, which is too short for a distant or
 // congested link. A probe therefore also sends a witness request (see witness.go) to the probed peer itself. The
-// response, called an echo, is accepted however late it arrives. Releases up to 0.4 ignore the request.
+// response, called an echo, is accepted however late it arrives.
 
 // ErrOneWay marks a failure to reach a peer whose messages still arrive.
 var ErrOneWay = errors.New("its messages still arrive here")

@@ -38,7 +38,8 @@ type StreamDown struct {
 }
 
 // StreamFailed reports why the log stream of a peer cannot be opened. Err is [ErrNotConfigured] if the peer
-// does not know this node. FollowsUs is true if the peer nevertheless follows this node's log.
+// does not know this node, and [ErrNameInUse] if it follows another run of this node. FollowsUs is true if the peer
+// nevertheless follows this node's log.
 type StreamFailed struct {
 	Name      string
 	Err       error
@@ -55,10 +56,15 @@ type Suspicion struct {
 // LinkCut reports that this node cannot connect to a silent peer that still responds to other nodes.
 type LinkCut struct{ Name string }
 
-// NameTaken reports that another host uses this node's name. Only the node that started later receives it, and
-// that node must not take part in the cluster until NameFree. Here and There are the addresses of this node and
-// of the other host.
-type NameTaken struct{ Here, There string }
+// NameTaken reports that another host owns this node's name. This node must not take part in the cluster until
+// NameFree. The event is repeated if its fields change.
+type NameTaken struct {
+	// Here and There are the addresses of this node and of the other host.
+	Here  string `json:"here"`
+	There string `json:"there"`
+	// IsConfirmed is true if the other host has responded. Otherwise only gossip of the previous release has named it.
+	IsConfirmed bool `json:"confirmed,omitempty"`
+}
 
 // AddressChanged reports that this node has a new "ip:port". Connections from the old address no longer work.
 type AddressChanged struct{ Addr string }

@@ -14,8 +14,6 @@ import (
 const (
 	// heartbeatParam is the query parameter in which a follower requests a heartbeat interval, in milliseconds.
 	heartbeatParam = "heartbeat"
-	// headerHeartbeat confirms that the stream has heartbeats. Earlier releases do not send it.
-	headerHeartbeat = "X-Supvisors-Heartbeat"
 	// minHeartbeat is the shortest heartbeat interval that a node grants.
 	minHeartbeat = 50 * time.Millisecond
 	// heartbeatsPerTimeout is the number of heartbeats that a follower asks for within its timeout.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
-	"net/http"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -206,26 +205,6 @@ func followWithTimeout(s *streamTest, duration time.Duration) (reports []any) {
 			return reports
 		}
 	}
-}
-
-func TestEarlierReleaseIsNotTimed(t *testing.T) {
-	var current http.Handler
-	earlier := func(w http.ResponseWriter, r *http.Request) {
-		// Simulate an earlier release, which ignores the request for heartbeats.
-		r.URL.RawQuery = ""
-		current.ServeHTTP(w, r)
-	}
-	handler := func(w http.ResponseWriter, r *http.Request) {
-		NewKeyring("secret", testName(1)).RequireSignature(http.HandlerFunc(earlier), discard()).ServeHTTP(w, r)
-	}
-	streamBubble(t, handler, func(t *testing.T, s *streamTest) {
-		current = newLogServer(s.node.log, NewKeyring("secret", testName(1)), func(string) bool { return true },
-			discard())
-		reports := followWithTimeout(s, time.Minute)
-		if len(reports) != 3 || reports[1] != (streamWithoutHeartbeats{}) {
-			t.Errorf("got %#v, want the opening, the note on heartbeats and a snapshot", reports)
-		}
-	})
 }
 
 func TestHeartbeatsContinueDuringASlowSnapshot(t *testing.T) {

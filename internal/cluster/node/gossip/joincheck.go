@@ -13,8 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/lib/transit"
 )
 
-// joinCheckParam is the query parameter that asks a peer whether the sender would be allowed to join. Earlier
-// releases use the same value, so it must not change.
+// joinCheckParam is the query parameter that asks a peer whether the sender would be allowed to join. The
+// previous release uses the same value, so it must not change.
 const joinCheckParam = "knock"
 
 // These errors explain why a node cannot join a cluster.

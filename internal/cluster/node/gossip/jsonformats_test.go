@@ -8,7 +8,8 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[line](t, "line")
-	formattest.Check[Meta](t, "meta")
+	formattest.Check[release07Meta](t, "meta")
 	formattest.Check[announcement](t, "announcement")
 	formattest.Check[witnessMessage](t, "witness")
+	formattest.Check[nameVerdict](t, "name-verdict")
 }

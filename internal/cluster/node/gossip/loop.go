@@ -23,6 +23,9 @@ type Member struct {
 	Joined bool
 	// StreamUp is true while this node follows the peer's log.
 	StreamUp bool
+
+	// formerAddr is the result of peer.formerAddr.
+	formerAddr string
 }
 
 var (
@@ -41,22 +44,21 @@ type loop struct {
 	closeConnection func(addr string)
 	// requestBroadcast makes memberlist send its pending messages to other nodes immediately.
 	requestBroadcast func()
-	// exchangeState exchanges memberlist's full state with a few random peers.
-	exchangeState func()
 	// isFollowedBy reports whether the named peer follows this node's log.
 	isFollowedBy func(name string) bool
+	// endStreams is logServer.endStreams.
+	endStreams func(reason error, matches func(readerID) bool)
 	// probePeer pings a peer directly and puts a probeResult into the inbox.
 	probePeer func(p *peer, at member, pause time.Duration)
-	conflict  nameConflictState
+	name      *nameGuard
 
 	// askWitnesses asks other nodes to ping a silent peer.
 	askWitnesses func(peer string)
 	// testLink connects to a peer, and puts a dialFailed into the inbox if that fails.
 	testLink func(p *peer, name string)
 
-	warned onceSet
-	peers  map[string]*peer
-	view   atomic.Pointer[[]Member]
+	peers map[string]*peer
+	view  atomic.Pointer[[]Member]
 
 	ctx context.Context
 	wg  sync.WaitGroup // wg counts the running followers.
@@ -82,6 +84,8 @@ type peer struct {
 	// isUnreachable is set when testLink fails. It is cleared when data arrives, or a witness reaches the peer.
 	isUnreachable bool
 
+	// successor is another run that memberlist now knows under the peer's name, or nil. See successor.go.
+	successor *member
 	// gossipedEpoch is the epoch in the peer's most recent gossip update.
 	gossipedEpoch string
 	// epoch and seq are the position in the peer's log: the epoch and the number of the last delivered entry.
@@ -104,6 +108,15 @@ func (p *peer) awaitsSnapshot() bool {
 	return isRequested && p.epoch == ""
 }
 
+// formerAddr returns the outdated address under which memberlist knows the present run of the peer. It returns "" if
+// that run has not changed its address, or if memberlist still has the entry of an earlier run.
+func (p *peer) formerAddr() string {
+	if p.initialAddr == p.addr || p.meta.Epoch != p.gossipedEpoch {
+		return ""
+	}
+	return p.initialAddr
+}
+
 func newLoop(ctx context.Context, cfg *Config, remember func(name, addr string)) *loop {
 	l := &loop{
 		cfg:      cfg,
@@ -120,6 +133,7 @@ func newLoop(ctx context.Context, cfg *Config, remember func(name, addr string))
 
 func (l *loop) run() {
 	defer l.wg.Wait()
+	l.name.start()
 	for {
 		select {
 		case <-l.ctx.Done():
@@ -148,23 +162,16 @@ func (l *loop) notify(e Event) {
 func (l *loop) handle(message any) {
 	switch w := message.(type) {
 	case memberJoined:
-		if old := l.peers[w.name]; old != nil && old.DeclaredAlive() {
-			l.updatePeer(old, w.member)
-			return
-		} else if old != nil {
-			l.removePeer(old)
-		}
-		p := &peer{member: w.member}
-		l.peers[w.name] = p
-		l.remember(w.name, w.addr)
-		l.reportJoined(p)
-		l.follow(p)
+		l.handleMemberJoined(w.member)
 	case memberUpdated:
-		if p := l.peers[w.name]; p != nil {
+		if p := l.peers[w.name]; p != nil && p.successor != nil {
+			l.handleMemberJoined(w.member)
+		} else if p != nil {
 			l.updatePeer(p, w.member)
 		}
 	case memberDeclaredDead:
 		if p := l.peers[w.name]; p != nil {
+			p.successor = nil
 			p.deadSince.setToNow()
 			l.applyAction(p, p.DeclaredDead(), 0)
 		}
@@ -193,15 +200,38 @@ func (l *loop) handle(message any) {
 		}
 		l.notify(w)
 	case nameConflict:
-		l.handleNameConflict(w.member)
-	case checkName:
-		l.checkName()
+		l.name.handleConflict(w.member)
+	case nameRoundDue:
+		l.name.runRound()
+	case ownAddressDoubted:
+		l.name.askOwnAddress()
+	case nameAnswer:
+		l.name.handleAnswer(w)
 	case resync:
 		if p := l.peers[w.name]; p != nil && !p.awaitsSnapshot() {
 			p.epoch = ""
 			l.follow(p)
 		}
 	}
+}
+
+// handleMemberJoined handles a node that memberlist has found, or has declared alive again.
+func (l *loop) handleMemberJoined(joined member) {
+	if old := l.peers[joined.name]; old != nil {
+		if old.deferSuccessor(joined) {
+			return
+		}
+		if old.DeclaredAlive() {
+			l.updatePeer(old, joined)
+			return
+		}
+		l.removePeer(old)
+	}
+	p := &peer{member: joined, gossipedEpoch: joined.meta.Epoch}
+	l.peers[p.name] = p
+	l.remember(p.name, p.addr)
+	l.reportJoined(p)
+	l.follow(p)
 }
 
 // applyAction performs the action for a peer that memberlist has declared dead. A probe starts after pause.
@@ -220,6 +250,7 @@ func (l *loop) removePeer(p *peer) {
 	l.reportLeft(p, Unresponsive)
 	delete(l.peers, p.name)
 	l.closeConnection(p.addr)
+	l.adoptSuccessor(p)
 }
 
 // updatePeer applies the address and metadata that a peer advertises in gossip. The stream is more reliable
@@ -229,6 +260,7 @@ func (l *loop) removePeer(p *peer) {
 func (l *loop) updatePeer(p *peer, latest member) {
 	before := p.member
 	p.addr = latest.addr
+	p.initialAddr = latest.initialAddr
 	p.meta = latest.meta
 	p.meta.Epoch = before.meta.Epoch
 	p.gossipedEpoch = latest.meta.Epoch
@@ -245,6 +277,9 @@ func (l *loop) updatePeer(p *peer, latest member) {
 	}
 	if latest.addr != before.addr {
 		l.closeConnection(before.addr)
+	}
+	if p.meta.isOlder() != before.meta.isOlder() {
+		l.reviewAccess(p)
 	}
 	if isStuck || !p.IsJoined || latest.meta.Epoch != before.meta.Epoch || latest.addr != before.addr {
 		l.follow(p)
@@ -274,6 +309,9 @@ func (l *loop) handleFollowerReport(p *peer, message any) {
 	case streamUp:
 		if known := p.meta.Epoch; known != "" && known != w.epoch {
 			l.reportLeft(p, Restarted)
+			if p.meta.isOlder() && p.gossipedEpoch != w.epoch {
+				p.meta.Version = "" // The new run may be of another release, which gossip has yet to tell.
+			}
 		}
 		p.meta.Epoch = w.epoch
 		if !p.IsJoined {
@@ -282,12 +320,12 @@ func (l *loop) handleFollowerReport(p *peer, message any) {
 		p.isStreamUp = true
 		p.lastStreamError = ""
 		l.notify(StreamUp{Name: p.name, Epoch: w.epoch})
-	case streamWithoutHeartbeats:
-		if l.warned.isFirst(p.name, p.meta.Epoch) {
-			l.log.Warn("node_timeout cannot shorten the wait for this node, because its release sends no heartbeats. "+
-				"Upgrade the node", "node", p.name)
-		}
+		l.reviewOtherRuns(p)
+		l.adoptSuccessor(p) // The stream may have led to the successor, whose host can have both addresses.
 	case streamDown:
+		if refusal, ok := errors.AsType[nameRefusal](w.err); ok {
+			l.name.handleRefusal(refusal.verdict)
+		}
 		l.handleStreamDown(p, w.err)
 	case peerLeft:
 		l.reportLeft(p, w.reason)
@@ -298,12 +336,24 @@ func (l *loop) handleFollowerReport(p *peer, message any) {
 	l.publishMembers()
 }
 
+// reviewOtherRuns makes the other runs of a peer's name request this node's log again, because they may have done so
+// before this node followed the peer.
+func (l *loop) reviewOtherRuns(p *peer) {
+	l.publishMembers()
+	l.endStreams(ErrNameInUse, func(from readerID) bool {
+		return from.name == p.name && from.epoch != "" && from.epoch != p.meta.Epoch
+	})
+}
+
 // reportJoined sends the Joined event for a peer. A snapshot follows, because no follower has a position in the
 // peer's log yet.
 func (l *loop) reportJoined(p *peer) {
 	p.IsJoined = true
 	l.log.Info("node joined", "node", p.name, "address", p.addr, "epoch", p.meta.Epoch)
 	l.notify(Joined{Name: p.name, Addr: p.addr, Meta: p.meta})
+	if p.meta.isOlder() {
+		l.reviewAccess(p)
+	}
 }
 
 // reportLeft resets the position in a peer's log, and sends the Left event if the peer is still joined.
@@ -385,6 +435,8 @@ func (l *loop) publishMembers() {
 			Meta:     p.meta,
 			Joined:   p.IsJoined,
 			StreamUp: p.isStreamUp,
+
+			formerAddr: p.formerAddr(),
 		})
 	}
 	sort.Slice(list, func(i, j int) bool { return list[i].Name < list[j].Name })

@@ -53,6 +53,8 @@ type Membership struct {
 	loop        *loop
 	rejoiner    *rejoiner
 	logServer   *logServer
+	name        *nameGuard
+	claimants   claimants
 	address     addressState
 	localMetaMu sync.Mutex
 	localMeta   Meta
@@ -98,8 +100,14 @@ func New(cfg Config) (*Membership, error) {
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	m.logServer = newLogServer(cfg.Log, cfg.Keyring, m.isAllowed, cfg.Logger)
 	m.logServer.wasFollowed.Store(cfg.WasReached)
+	m.logServer.accessOf = m.accessOf
 	m.rejoiner = newRejoiner(&m.cfg, m.isAllowed, m.liveNodes, m.join)
 	m.loop = newLoop(m.ctx, &m.cfg, m.rejoiner.remember)
+	m.name = newNameGuard(m)
+	m.loop.name = m.name
+	m.claimants = claimants{cfg: &m.cfg, runs: map[readerID]*claimant{}}
+	m.logServer.judgeName = m.judgeName
+	m.logServer.hasYielded = m.name.hasYielded
 	return m, nil
 }
 
@@ -115,10 +123,11 @@ func (m *Membership) Start() error {
 		return fmt.Errorf("start gossip: %w", err)
 	}
 	m.transport.locate = m.locate
+	m.transport.isMuted = m.name.hasYielded
 	m.loop.closeConnection = m.transport.senders.closeConnection
 	m.loop.requestBroadcast = m.requestBroadcast
-	m.loop.exchangeState = m.exchangeState
 	m.loop.isFollowedBy = m.logServer.isFollowedBy
+	m.loop.endStreams = m.logServer.endStreams
 	m.loop.probePeer = m.probePeer
 	m.loop.askWitnesses = m.askWitnesses
 	m.loop.testLink = m.testLink
@@ -315,7 +324,7 @@ func (m *Membership) Leave(timeout time.Duration) error {
 		return nil
 	}
 	m.stopRejoining()
-	if m.loop.conflict.isTaken.Load() {
+	if m.name.isTaken() {
 		// Peers would attribute the leave message to the other host that has the same name.
 		return nil
 	}

@@ -36,8 +36,8 @@ func TestNodesStartedTogetherMeet(t *testing.T) {
 				t.Errorf("node %d saw node %d after %v", i, p, times[0])
 			}
 			members := c.nodes[i].member.Members()
-			if !slices.Contains(members, Member{testName(p), testName(p),
-				Meta{Version: "1", HTTPPort: 9001, Epoch: "A"}, true, true}) {
+			if !slices.Contains(members, Member{Name: testName(p), Addr: testName(p),
+				Meta: Meta{Version: "1", HTTPPort: 9001, Epoch: "A"}, Joined: true, StreamUp: true}) {
 				t.Errorf("members of node %d: %+v", i, members)
 			}
 		})

@@ -23,13 +23,10 @@ type Meta struct {
 	Epoch string `json:"e"`
 	// Seq is the number of the last entry in the node's log at the time this Meta was sent.
 	Seq uint64 `json:"s,omitempty"`
-	// Orders is the protocol by which the node accepts orders from peers: 2 for JSON lists, 1 for single JSON
-	// orders, and 0 for the XML-RPC of the first releases.
-	Orders int `json:"o,omitempty"`
 	// Addr is the node's current "ip:port" if it differs from the address that memberlist knows.
 	Addr string `json:"a,omitempty"`
 
-	// Commit is the Git commit that the program was built from. Only earlier releases leave it empty.
+	// Commit is the Git commit that the program was built from.
 	Commit string `json:"c,omitempty"`
 }
 
@@ -44,7 +41,7 @@ func (m Meta) check() error {
 }
 
 func (m Meta) encode() ([]byte, error) {
-	b, err := json.Marshal(m)
+	b, err := json.Marshal(m.forRelease07())
 	if err != nil {
 		return nil, err
 	}

@@ -151,6 +151,21 @@ func (r *rejoiner) knownAddrs() (all, responsive []netip.Addr) {
 	return all, responsive
 }
 
+// namedPeers returns each peer whose name is known, once for each place at which it may be found.
+func (r *rejoiner) namedPeers() (peers []Peer) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for p := range r.peers {
+		if p.Name != "" && r.allow(p.Name) {
+			peers = append(peers, p)
+		}
+	}
+	return peers
+}
+
+// tryNow makes the rejoiner try the missing peers immediately.
+func (r *rejoiner) tryNow() { wakeup.Send(r.wake) }
+
 func (r *rejoiner) recordJoined(p Peer, addr netip.AddrPort) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -209,7 +224,7 @@ func (r *rejoiner) handleAnnouncement(name, addr string) {
 		return
 	}
 	r.remember(name, addr)
-	wakeup.Send(r.wake)
+	r.tryNow()
 }
 
 // tryMissingPeers starts a join attempt for each missing peer that has no attempt in progress.

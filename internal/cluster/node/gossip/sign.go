@@ -42,7 +42,7 @@ const (
 	maxSignedBody = 4 << 20
 )
 
-// These errors explain why a request failed verification. Nodes of every release compare the texts of
+// These errors explain why a request failed verification. Nodes of different releases compare the texts of
 // ErrSignature, ErrClock and ErrWrongRecipient when they join, so those texts must not change.
 var (
 	ErrUnsigned       = errors.New("the request is not signed")

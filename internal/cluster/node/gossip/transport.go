@@ -51,7 +51,9 @@ type transport struct {
 	// initialAddr is the address of this node that memberlist advertises.
 	initialAddr netip.AddrPort
 	// locate returns the current address of a node.
-	locate       func(memberlist.Address) string
+	locate func(memberlist.Address) string
+	// isMuted reports whether all gossip must be dropped, in both directions, as if the node were cut off.
+	isMuted      func() bool
 	dial         func(ctx context.Context, network, addr string) (net.Conn, error)
 	scaleTimeout func(time.Duration) time.Duration
 	// timeout limits one exchange over a memberlist stream in a small cluster.
@@ -82,6 +84,7 @@ func newTransport(cfg *Config) (*transport, error) {
 	t := &transport{
 		initialAddr:  cfg.InitialAddr,
 		locate:       func(to memberlist.Address) string { return to.Addr },
+		isMuted:      func() bool { return false },
 		dial:         cfg.Dial,
 		scaleTimeout: cfg.scaleTimeout,
 		keyring:      cfg.Keyring,
@@ -164,6 +167,10 @@ func (t *transport) verifyHello(c net.Conn, kind byte) error {
 }
 
 func (t *transport) deliverStream(c net.Conn) {
+	if t.isMuted() {
+		c.Close()
+		return
+	}
 	select {
 	case t.streams <- t.limitStream(c):
 	case <-t.ctx.Done():
@@ -182,6 +189,9 @@ func (t *transport) readPackets(c net.Conn) {
 		if err != nil {
 			return
 		}
+		if t.isMuted() {
+			continue
+		}
 		select {
 		case t.packets <- &memberlist.Packet{Buf: b, From: c.RemoteAddr(), Timestamp: time.Now()}:
 		case <-t.ctx.Done():
@@ -197,6 +207,9 @@ func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 
 // WriteTo sends a packet to "ip:port".
 func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
+	if t.isMuted() {
+		return time.Now(), nil
+	}
 	return time.Now(), t.senders.send(b, addr)
 }
 
@@ -207,6 +220,9 @@ func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time
 
 // DialTimeout opens a stream to "ip:port".
 func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
+	if t.isMuted() {
+		return nil, errYielded
+	}
 	ctx, cancel := context.WithTimeout(t.ctx, min(timeout, t.scaleTimeout(t.timeout)))
 	defer cancel()
 	c, err := t.connect(ctx, addr, listener.StreamByte)

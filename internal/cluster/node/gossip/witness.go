@@ -19,7 +19,7 @@ const (
 
 // witnessMessage asks a node (the witness) to ping a peer whose heartbeats the sender is missing, or confirms
 // that the peer has responded. It prevents a broken link between two nodes from looking like a failed host. It
-// is sent as a memberlist user message, which earlier releases ignore. See echo.go for a peer that is its own witness.
+// is sent as a memberlist user message. See echo.go for a peer that is its own witness.
 type witnessMessage struct {
 	From        string `json:"from"`
 	Peer        string `json:"peer"`

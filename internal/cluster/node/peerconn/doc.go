@@ -2,7 +2,7 @@
 //
 // A kept connection may be stale: the peer has restarted or is being upgraded, a firewall has forgotten the
 // connection, or a certificate is no longer valid. [Pool.RoundTrip] then uses a new connection, but never lets a
-// peer act twice on one request. It relies on two properties of all releases: a GET request changes nothing unless it
+// peer act twice on one request. It relies on two properties of every peer: a GET request changes nothing unless it
 // asks for another protocol, and a peer acts on a request only after it has read the whole body, which the
 // signature covers.
 //

@@ -11,8 +11,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// checksumPath is the URL path at which a node serves the checksum of its list of members. Earlier releases respond
-// with 404.
+// checksumPath is the URL path at which a node serves the checksum of its list of members.
 const checksumPath = "/cluster/members/checksum"
 
 func (p *IdentityPart) serveChecksum(w http.ResponseWriter, _ *http.Request) {

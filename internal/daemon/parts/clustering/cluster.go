@@ -37,7 +37,7 @@ type PlanPart struct {
 type SavedCluster struct {
 	Node  node.Saved        `json:"node"`
 	Rules map[string][]byte `json:"rules,omitempty"` // contents of the rules files, by path
-	// Paths lists the rules files in order. It is missing in the state of earlier releases.
+	// Paths lists the rules files in order.
 	Paths []string `json:"paths,omitzero"`
 }
 
@@ -59,6 +59,7 @@ func (p *PlanPart) Open() (err error) {
 	deps.OnWait(p.local.forwardWait)
 	deps.discardUnusedRecords()
 	if deps.Config.Supvisors == nil {
+		deps.State.Discard(configfiles.LastValidRulesFile)
 		return nil
 	}
 	c := &clusternode.Cluster{Secret: clusternode.Secret(deps.Config), Secure: deps.Config.Inet[0].CertFile != ""}
@@ -71,6 +72,7 @@ func (p *PlanPart) Open() (err error) {
 	c.Rules = &configfiles.RulesFiles{
 		Config: deps.Config,
 		Log:    c.Log.Logger,
+		State:  deps.State,
 		Hooks:  deps.Hooks,
 		Apply:  func(set *rules.Set) { c.SetRules(set) },
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/drain"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -17,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
 // Deps holds the dependencies that all parts of this package share.
@@ -27,6 +29,8 @@ type Deps struct {
 	History *history.Log
 	Actions *actionlog.Recorder
 	Gate    *auth.Gate
+	// ChildRecords keeps stops for the next daemon, in case this one is killed. It may be nil.
+	ChildRecords *leftover.File
 	// Joining overrides how the node joins its cluster.
 	Joining clusternode.Joining
 }
@@ -52,6 +56,10 @@ type resources struct {
 	CaughtUp <-chan struct{}
 
 	removal removalState
+	// secrets holds a secretsState.
+	secrets atomic.Int32
+	// storedSuccesses is the content of successesFile. After loadRecords, only saveRecords uses it.
+	storedSuccesses cluster.StoredRecords
 	// drainAttempts counts the requests of users to drain this node.
 	drainAttempts atomic.Int64
 }

@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -44,9 +42,11 @@ func (p *IdentityPart) Open() error {
 		err = fmt.Errorf("it has no certificate in %s (run supvisors join to get one): %w", deps.State.Path(""), err)
 	}
 	if err != nil {
+		deps.Joining.Availability = cluster.Withdrawn
+	}
+	if err != nil && !errors.Is(err, certs.ErrRemoved) {
 		deps.Cluster.Log.Log(context.Background(), activitylog.LevelCritical,
 			"this node does not participate in its cluster: "+base.OneLine(err.Error()))
-		deps.Joining.Availability = cluster.Withdrawn
 	}
 	if k == nil {
 		deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(err) })
@@ -85,6 +85,7 @@ func (p *IdentityPart) Run(ctx context.Context) {
 	work.Go(func() { drainer{resources: p.deps}.followRemovals(ctx) })
 	p.deps.Cluster.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if fresh {
+			k.CheckHolders()
 			work.Go(func() { p.syncNewPeer(ctx, i.Identifier) })
 		}
 	})
@@ -155,7 +156,9 @@ func useCertificates(g *gossip.Config, k *enroll.Manager) {
 // secrets, members and revoked nodes. If this node is revoked, it withdraws from the cluster.
 func (c *NodePart) startIdentity(trust *gossip.Keyring, address string) {
 	n, k := c.deps.Cluster, c.deps.Identity
-	isExcluded := k.ExclusionReason() != nil
+	// A node that is removed for good leaves in followRemovals, and not here.
+	isRefused := func() bool { return k.ExclusionReason() != nil && !k.IsRemovedForGood() }
+	isExcluded := isRefused()
 	if isExcluded {
 		c.deps.Gate.Detach(time.Now())
 		n.Refuse(k.ExclusionReason().Error())
@@ -165,11 +168,14 @@ func (c *NodePart) startIdentity(trust *gossip.Keyring, address string) {
 		if err := trust.SetSecrets(known.Secrets.List); err != nil {
 			n.Log.Error("cannot change the secret of the cluster: " + err.Error())
 		}
-		n.SetRevoked(identitiesOf(slices.Collect(maps.Values(known.RevokedByIdentifier()))))
+		n.SetRevoked(isolatedNodes(known))
 		n.SetMembers(c.deps.expectedNodes())
-		if !isExcluded && k.ExclusionReason() != nil {
+		if !isExcluded && isRefused() {
 			isExcluded = true
 			c.deps.Gate.Detach(time.Now())
+			if clone, isClone := errors.AsType[*enroll.CopyError](k.ExclusionReason()); isClone {
+				n.YieldName(address, clone.Of.Address)
+			}
 			go func() {
 				// An error means that the node has already stopped.
 				_ = n.Withdraw(context.Background(), false)

@@ -12,10 +12,13 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[availabilityRecord](t, "place")
+	formattest.Check[storedAssignments](t, "assignments")
 	formattest.Check[frozenRecords](t, "frozen")
 	formattest.Check[cluster.StoredRecords](t, "managed")
 	formattest.Check[storedSettings](t, "settings")
 	formattest.Check[SavedCluster](t, "handover")
+	formattest.Check[managedQuery](t, "managed-query")
+	formattest.Check[managedAnswer](t, "managed-answer")
 }
 
 func readStoredSettings(t *testing.T, file string) settings.Set {

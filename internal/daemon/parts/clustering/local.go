@@ -3,14 +3,19 @@ package clustering
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // startTimeout limits a request from the cluster to the local process manager, which normally responds at once.
@@ -20,6 +25,9 @@ const startTimeout = 10 * time.Second
 type localNode struct {
 	deps *resources
 	node atomic.Pointer[node.Node] // nil before attach and after detach
+	// managedByPeers has the names of the local groups that the peers manage as its keys. It counts only while this node
+	// lacks valid rules.
+	managedByPeers sync.Map
 }
 
 // attach starts to forward process changes to n. The node has already read the earlier state.
@@ -75,15 +83,15 @@ func (l *localNode) Status(ns process.Namespec) (dependency.Status, bool) {
 	if n == nil {
 		return dependency.Status{}, false
 	}
-	app := n.View().Application(ns.Group)
-	if app == nil {
+	view := n.View()
+	p := view.Process(ns)
+	if p == nil {
 		return dependency.Status{}, false
 	}
-	p := app.Process(ns.Process)
-	if p == nil || len(p.Infos) < 2 {
-		return dependency.Status{}, false
-	}
-	return p.Status(), true
+	status := view.DependencyStatus(p)
+	status.Runs = view.RemoteRuns(p)
+	// If no other node has the process, the cluster knows more than this node only about a forgotten success.
+	return status, len(p.Infos) > 1 || p.State == process.Stopped && status.State == process.Exited
 }
 
 // Add implements supervisor.RemoteStates.
@@ -92,8 +100,31 @@ func (l *localNode) Add(missing *dependency.Missing, need process.Dependency) bo
 	return n != nil && n.View().AddMissing(missing, need)
 }
 
+// MayRetryHere implements supervisor.RemoteStates.
+func (l *localNode) MayRetryHere(ns process.Namespec) bool {
+	n := l.node.Load()
+	return n != nil && n.View().MayRetryHere(ns)
+}
+
 // Managed implements supervisor.RemoteStates.
 func (l *localNode) Managed(group string) bool {
+	return l.isManagedHere(group) || l.IsLeftToPeers(group)
+}
+
+// Autostarts implements supervisor.RemoteStates.
+func (l *localNode) Autostarts(cfg *config.Config, spec *process.Spec) bool {
+	return configfiles.Autostarts(cfg, l.deps.Cluster.Rules.Set(), spec) && !l.IsLeftToPeers(spec.Group)
+}
+
+// IsLeftToPeers implements supervisor.RemoteStates.
+func (l *localNode) IsLeftToPeers(group string) bool {
+	_, isManaged := l.managedByPeers.Load(group)
+	files := l.deps.Cluster.Rules
+	return isManaged && files.LacksValidRules() && !files.Set().Application(group, rules.Config).Managed
+}
+
+// isManagedHere reports whether the rules of this node manage a group.
+func (l *localNode) isManagedHere(group string) bool {
 	n := l.node.Load()
 	if n == nil {
 		return false
@@ -105,12 +136,20 @@ func (l *localNode) Managed(group string) bool {
 // DesiredState implements supervisor.RemoteStates.
 func (l *localNode) DesiredState(ns process.Namespec) (isKept, isStopped bool) {
 	n := l.node.Load()
-	if n == nil || !l.Managed(ns.Group) {
+	if n == nil || !l.isManagedHere(ns.Group) {
 		return false, false
 	}
 	view := n.View()
 	p := view.Process(ns)
 	return view.Self.Availability.IsMember(), p != nil && p.StoppedByUser
+}
+
+// Book implements supervisor.RemoteStates.
+func (l *localNode) Book(ns process.Namespec) intent.Book {
+	if n := l.node.Load(); n != nil {
+		return n.View().Book(ns)
+	}
+	return nil
 }
 
 // AwaitDesiredState implements supervisor.RemoteStates.
@@ -130,10 +169,24 @@ func (l *localNode) Sequence(ns process.Namespec) int {
 	return 0
 }
 
+// Stopping implements supervisor.RemoteStates.
+func (l *localNode) Stopping(cmd intent.Command, names []process.Namespec) {
+	if n := l.node.Load(); n != nil {
+		n.Stopping(cluster.LocalStop{Names: names, IsOfAll: cmd.IsStopOfAll(), IsForEveryCopy: cmd.IsForEveryCopy})
+	}
+}
+
 // StoppingGroup implements supervisor.RemoteStates.
 func (l *localNode) StoppingGroup(group string) {
 	if n := l.node.Load(); n != nil {
 		n.StoppingGroup(group)
+	}
+}
+
+// StoppingSpreadGroup implements supervisor.RemoteStates.
+func (l *localNode) StoppingSpreadGroup(group string) {
+	if n := l.node.Load(); n != nil {
+		n.StoppingSpreadGroup(group)
 	}
 }
 
@@ -184,14 +237,15 @@ func (l *localNode) Start(ctx context.Context, ns process.Namespec, extraArgs st
 	case <-ctx.Done():
 		return errors.New("the node is still fetching a set or a release that it has missed")
 	}
-	return l.deps.Supervisor.StartProcessArgs(supervisor.ForCluster(ctx), ns, l.trustedArgs(ctx, ns, extraArgs), false)
+	cmd := intent.Command{IsFromCluster: true}
+	return l.deps.Supervisor.StartProcessArgs(ctx, cmd, ns, l.trustedArgs(ctx, ns, extraArgs), false)
 }
 
 // Stop implements node.Local.
 func (l *localNode) Stop(ctx context.Context, ns process.Namespec) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	err := l.deps.Supervisor.StopProcess(supervisor.ForCluster(ctx), ns, false)
+	err := l.deps.Supervisor.StopProcess(ctx, intent.Command{IsFromCluster: true}, ns, false)
 	if !errors.Is(err, process.ErrNotRunning) {
 		return err
 	}

@@ -2,6 +2,7 @@ package clustering
 
 import (
 	"cmp"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -19,6 +20,12 @@ func (r *resources) expectedNodes() []cluster.Identity {
 	self := certs.Member{Nick: r.Cluster.Nick(), Identifier: r.Cluster.Options.Self}
 	self.Joined = r.Identity.Shared().Nodes[r.Identity.Node.Key()].Joined
 	return identitiesOf(append(r.Identity.Remaining(), self))
+}
+
+// isolatedNodes returns the revoked nodes that the cluster lists as ISOLATED. It forgets those that were also removed.
+func isolatedNodes(known certs.Shared) []cluster.Identity {
+	revoked := slices.Collect(maps.Values(known.RevokedByIdentifier()))
+	return identitiesOf(slices.DeleteFunc(revoked, func(m certs.Member) bool { return m.Removed }))
 }
 
 // identitiesOf converts members for the cluster core, in the order in which they joined.

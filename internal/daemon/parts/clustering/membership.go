@@ -16,6 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
@@ -35,11 +36,14 @@ import (
 type NodePart struct {
 	base.Idle
 	*sharedState
+	// hasAskedPeers is closed when the node has caught up, and knows what its peers manage if it lacks valid rules.
+	hasAskedPeers chan struct{}
 }
 
 // Open implements base.Part.
 func (c *NodePart) Open() error {
 	deps := c.deps
+	c.hasAskedPeers = make(chan struct{})
 	c.decisions = newDecisions(deps)
 	deps.Handle(decisionsPath, base.Peer, c.decisions)
 	deps.History.SetNode(deps.Cluster.Nick())
@@ -48,15 +52,18 @@ func (c *NodePart) Open() error {
 		return err
 	}
 	c.local.attach(deps.Cluster.Node)
+	deps.loadSecretsState(c.saved != nil)
 	deps.Gate.HasSecret = deps.Cluster.HasSecret
 	deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers())
 	deps.OnReread(func(*config.Config) { deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers()) })
 	deps.AddProblems(drainer{resources: deps}.removalProblems)
+	deps.AddProblems(func() []doctor.Problem { return doctor.Clones(deps.Cluster.View(), deps.Cluster.Clones()) })
 	peers := deps.Cluster.Handler()
 	deps.Handle("/cluster/*", base.Peer|base.Essential, peers)
 	deps.Handle(node.SamplesPath, base.Peer, peers)
 	deps.Handle(node.AuthorizePath, base.Peer, api.AuthorizeHandler(deps.Supervisor))
 	deps.Handle(configfiles.RestartPath, base.Peer, http.HandlerFunc(c.serveRestartCheck))
+	deps.Handle(managedPath, base.Peer, http.HandlerFunc(c.serveManaged))
 	return nil
 }
 
@@ -85,6 +92,7 @@ func (c *NodePart) newNode() error {
 		peers = append(peers, gossip.Peer{Addr: addr})
 	}
 	options.Term, options.Frozen = c.loadTerm(), c.loadFrozen()
+	options.Assignments = c.loadAssignments()
 	options.Settings = deps.loadSettings()
 	deps.loadRecords(&options)
 	options.Members = deps.expectedNodes()
@@ -135,11 +143,13 @@ func (c *NodePart) newNode() error {
 		OnAddressChange:    c.announceAddress,
 		OnLeftForGood:      drainer{resources: deps}.refuseTokens,
 		OnJoined:           drainer{resources: deps}.acceptTokens,
+		CheckJoin:          deps.exclusionReason,
 		SaveTerm:           c.saveTerm,
 		ReadRules:          deps.Cluster.Rules.Reload,
 		OnSamplesRequested: func() { deps.Cluster.Statistics.Wake() },
 		HasSecret:          cmp.Or(deps.Joining.Secret, deps.Cluster.Secret) != "" || cfg.Supvisors.Identity,
 		SaveFrozen:         c.saveFrozen,
+		SaveAssignments:    c.saveAssignments,
 		SaveRecords:        deps.saveRecords,
 		AuthorizeOrder:     c.local.authorizeOrder,
 	})
@@ -154,6 +164,7 @@ func (c *NodePart) newNode() error {
 		drainer{resources: deps}.stayOut()
 	}
 	drainer{resources: deps}.restoreTokenRefusal(availability)
+	deps.AddUnsaved(deps.listUnsavedDrain)
 	if availability.Drained {
 		n.SetDrained(availability.drain())
 	}
@@ -212,12 +223,12 @@ func seedPeers(cfg *config.Config, options cluster.Config) (peers []gossip.Peer)
 	return peers
 }
 
-// termFile is the file in the state folder that stores the election term. Earlier releases kept it beside the
-// pid file.
+// termFile is the file in the state folder that stores the election term. Older releases have stored it beside
+// the pid file.
 const termFile = "term"
 
-// loadTerm returns the highest election term stored in termFile or in the file of earlier releases, so that the
-// term never decreases.
+// loadTerm returns the highest election term stored in termFile or beside the pid file, so that the term never
+// decreases.
 func (c *NodePart) loadTerm() uint64 {
 	var term uint64
 	damaged := false
@@ -284,6 +295,7 @@ func (m *MembershipPart) Run(ctx context.Context) {
 	work.Go(func() { m.broadcast.run(ctx) })
 	work.Go(func() { m.local.watchDependencies(ctx, c.Node) })
 	work.Go(func() { m.decisions.run(ctx) })
+	work.Go(func() { m.deps.followSecrets(ctx) })
 }
 
 // Yield implements base.Yielder.

@@ -11,6 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/cluster/node/certs"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 )
 
@@ -23,7 +25,7 @@ type removalState struct {
 
 // loadAtStartup returns the availability with which the daemon starts. If the cluster has a stored list of members,
 // that list decides whether the node is removed, so "supvisors join" ends a removal. An upgrade in place changes
-// nothing, because earlier releases let a removed host return and run programs.
+// nothing, because a removed host may run programs: older releases let it return, and upgrades in place keep them.
 func (p drainer) loadAtStartup(isUpgrade bool) availabilityRecord {
 	r := p.load()
 	if p.Identity == nil || isUpgrade || p.Identity.ExclusionReason() != nil {
@@ -37,24 +39,44 @@ func (p drainer) loadAtStartup(isUpgrade bool) availabilityRecord {
 	return r
 }
 
-// stayOut keeps the node outside its cluster until a user undrains it.
+// stayOut keeps the node outside its cluster until a user takes it back.
 func (p drainer) stayOut() {
 	p.removal.isOut.Store(true)
-	p.Cluster.Log.Warn(
-		"this node was removed from its cluster and stays out of it; to add it again, run supervisorctl undrain here")
+	p.Cluster.Log.Warn("this node was removed from its cluster and stays out of it; " +
+		"supervisorctl doctor says how to add it again")
 }
 
-// followRemovals takes the node out of its cluster whenever it learns that it was removed in its absence, until ctx
-// ends.
+// exclusionReason returns why the certificate of this node does not let it take part in its cluster, or nil.
+func (r *resources) exclusionReason() error {
+	if r.Identity == nil {
+		return nil
+	}
+	return r.Identity.ExclusionReason()
+}
+
+// erasureRetry is the pause between two attempts to erase what a removed node has left.
+const erasureRetry = 5 * time.Second
+
+// followRemovals takes the node out of its cluster whenever it learns that it was removed in its absence, and completes
+// the erasure after a final removal, also one that an earlier daemon has begun. It returns when ctx ends.
 func (p drainer) followRemovals(ctx context.Context) {
-	for {
+	var logged string
+	for ctx.Err() == nil {
+		var retry <-chan time.Time
+		if err := p.eraseCluster(ctx); err != nil && ctx.Err() == nil {
+			retry = time.After(erasureRetry)
+			if err.Error() != logged {
+				logged = err.Error()
+				p.Cluster.Log.Warn("this removed node has not erased everything yet", "error", err)
+			}
+		}
 		select {
 		case <-p.Identity.LeaveWanted():
 			if err := p.obeyRemoval(ctx); err != nil && ctx.Err() == nil {
 				p.Cluster.Log.Error("cannot complete the removal of this node", "error", err)
 			}
+		case <-retry:
 		case <-ctx.Done():
-			return
 		}
 	}
 }
@@ -63,7 +85,7 @@ func (p drainer) followRemovals(ctx context.Context) {
 func (p drainer) obeyRemoval(ctx context.Context) error {
 	p.removal.mu.Lock()
 	defer p.removal.mu.Unlock()
-	if !p.Identity.MustLeave() {
+	if !p.Identity.MustLeave() || p.removal.isOut.Load() {
 		return nil
 	}
 	// The tokens are refused first, because Leave may take long, and fails if the agent API has unregistered the node.
@@ -71,26 +93,26 @@ func (p drainer) obeyRemoval(ctx context.Context) error {
 	if err := p.Leave(ctx); err != nil {
 		return err
 	}
-	ctx = caller.WithReason(ctx, caller.ReasonOther, "its node was removed from the cluster")
+	ctx = caller.WithReason(ctx, caller.ReasonOther, removalReason)
 	v := p.Cluster.View()
-	var errs []error
+	errs := []error{p.removeReplicas(ctx)}
 	for _, app := range v.Applications {
 		for _, proc := range app.Processes {
-			switch {
-			case proc.IsReplica:
-				errs = append(errs, p.Supervisor.RemoveReplica(ctx, proc.Namespec))
-			case app.Rules.Managed && slices.Contains(proc.Running, v.Self.Identifier):
-				errs = append(errs, p.Supervisor.StopProcess(ctx, proc.Namespec, false))
+			if !proc.IsReplica && app.Rules.Managed && slices.Contains(proc.Running, v.Self.Identifier) {
+				errs = append(errs, p.Supervisor.StopProcess(ctx, intent.Command{}, proc.Namespec, false))
 			}
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// rejoin undoes the removal of this node, if there is one.
+// rejoin undoes the removal of this node, if there is one and it is not final.
 func (p drainer) rejoin(ctx context.Context) error {
 	p.removal.mu.Lock()
 	defer p.removal.mu.Unlock()
+	if p.isRemovedForGood() {
+		return certs.ErrRemoved
+	}
 	isOut := p.removal.isOut.Load()
 	if !isOut && !p.Cluster.View().Self.Availability.IsMember() {
 		return node.ErrNoMember
@@ -118,6 +140,9 @@ func (p drainer) rejoin(ctx context.Context) error {
 
 // removalProblems reports that this node was removed, or which removed nodes still take part in the cluster.
 func (p drainer) removalProblems() (found []doctor.Problem) {
+	if p.isRemovedForGood() {
+		return nil // doctor.Excluded reports that.
+	}
 	if p.removal.isOut.Load() {
 		return []doctor.Problem{doctor.RemovedNode(p.Cluster.Nick())}
 	}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -54,13 +56,14 @@ func (s replicaScheduler) StoppedHere() []process.Namespec {
 	return n.View().StoppedHere()
 }
 
-// StoppedByAll implements supervisor.ReplicaScheduler.
-func (s replicaScheduler) StoppedByAll() []process.Namespec {
-	n := s.local.node.Load()
-	if n == nil {
-		return nil
+// Book implements supervisor.ReplicaScheduler.
+func (s replicaScheduler) Book(name process.Namespec) intent.Book { return s.local.Book(name) }
+
+// StopOfAllChanged implements supervisor.ReplicaScheduler.
+func (s replicaScheduler) StopOfAllChanged(holds bool) {
+	if n := s.local.node.Load(); n != nil {
+		n.SetStopOfAll(holds)
 	}
-	return n.View().StoppedByAll()
 }
 
 // AddMissing implements supervisor.ReplicaScheduler.
@@ -69,30 +72,59 @@ func (s replicaScheduler) AddMissing(missing *dependency.Missing, need process.D
 	return n != nil && n.View().AddMissingReplicas(missing, need)
 }
 
+// WatchDependents implements supervisor.ReplicaScheduler.
+func (s replicaScheduler) WatchDependents(name process.Namespec, due []dependency.Run) func(context.Context) {
+	n := s.local.node.Load()
+	if n == nil {
+		return nil
+	}
+	w := n.View().NewDependentWait(name, due, time.Now())
+	if w == nil {
+		return nil
+	}
+	return func(ctx context.Context) {
+		views := n.Watch(1)
+		defer views.Close()
+		for {
+			now := time.Now()
+			left := w.Until(n.View(), now).Sub(now)
+			if left <= 0 {
+				return
+			}
+			select {
+			case <-views.C:
+			case <-time.After(left):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
 // Start implements supervisor.ReplicaScheduler.
-func (s replicaScheduler) Start(ctx context.Context, names []process.Namespec, wait bool) []error {
-	return s.control(ctx, cluster.VerbStart, names, wait)
+func (s replicaScheduler) Start(ctx context.Context, cmd intent.Command, names []process.Namespec, wait bool) []error {
+	return s.control(ctx, cmd, cluster.VerbStart, names, wait)
 }
 
 // Stop implements supervisor.ReplicaScheduler.
-func (s replicaScheduler) Stop(ctx context.Context, names []process.Namespec, wait bool) []error {
-	return s.control(ctx, cluster.VerbStop, names, wait)
+func (s replicaScheduler) Stop(ctx context.Context, cmd intent.Command, names []process.Namespec, wait bool) []error {
+	return s.control(ctx, cmd, cluster.VerbStop, names, wait)
 }
 
 // ClaimStops implements supervisor.ReplicaScheduler.
 func (s replicaScheduler) ClaimStops(
-	ctx context.Context, names []process.Namespec, isAfterFailure bool, onWait func(process.Namespec, string),
+	ctx context.Context, names []process.Namespec, terms process.BatchTerms, onWait func(process.Namespec, string),
 ) (granted []process.Namespec, release func(), err error) {
 	n := s.local.node.Load()
 	if n == nil {
 		return nil, nil, supervisor.ErrShuttingDown
 	}
-	return n.ClaimStops(ctx, names, isAfterFailure, onWait)
+	return n.ClaimStops(ctx, names, terms, onWait)
 }
 
 // control sends one request for all names, and returns one error for each.
 func (s replicaScheduler) control(
-	ctx context.Context, verb cluster.ReplicaVerb, names []process.Namespec, wait bool,
+	ctx context.Context, cmd intent.Command, verb cluster.ReplicaVerb, names []process.Namespec, wait bool,
 ) []error {
 	n := s.local.node.Load()
 	if n == nil {
@@ -105,11 +137,13 @@ func (s replicaScheduler) control(
 		return program != nil && program.Options.IsOnAllNodes
 	}
 	result, err := n.Ask(ctx, cluster.ControlReplicas{
-		Verb:        verb,
-		Names:       known,
-		IsLocal:     supervisor.IsForHeldReplicas(ctx) || slices.ContainsFunc(known, isOnAllNodes),
-		IsStopOfAll: supervisor.IsStopOfAll(ctx),
-		Wait:        wait,
+		Verb:           verb,
+		Names:          known,
+		IsLocal:        cmd.IsForHeldReplicas || slices.ContainsFunc(known, isOnAllNodes),
+		IsStopOfAll:    cmd.IsStopOfAll(),
+		Wait:           wait,
+		AcceptsUnsaved: !cmd.FailsIfUnsaved,
+		OutlastsRun:    s.local.deps.Config.Supervisord.RestoreState,
 	})
 	outcomes, _ := result.([]cluster.ReplicaOutcome) // A rejected request has no result.
 	byName := map[process.Namespec][]cluster.ReplicaOutcome{}

@@ -49,8 +49,7 @@ func (c *NodePart) checkRestarts(ctx context.Context) error {
 // maxReason is the maximum size in bytes of the error text that is read from a peer.
 const maxReason = 4 << 10
 
-// checkPeerRestart asks a peer whether it could restart. A peer with an earlier release responds with 404,
-// which counts as success.
+// checkPeerRestart asks a peer whether it could restart.
 func (c *NodePart) checkPeerRestart(ctx context.Context, identifier string) error {
 	response, err := c.deps.Cluster.Request(ctx, http.MethodGet, identifier, configfiles.RestartPath, nil)
 	if err != nil {
@@ -58,7 +57,7 @@ func (c *NodePart) checkPeerRestart(ctx context.Context, identifier string) erro
 	}
 	defer response.Body.Close()
 	switch response.StatusCode {
-	case http.StatusNoContent, http.StatusNotFound:
+	case http.StatusNoContent:
 		return nil
 	case http.StatusConflict:
 		text, err := io.ReadAll(io.LimitReader(response.Body, maxReason))

@@ -42,6 +42,9 @@ func (p *StandalonePart) Open() (err error) {
 			Sync:         cluster.SyncOptions{rules.SyncStrict: true},
 			Settings:     deps.loadSettings(),
 			IsStandalone: true,
+
+			HoldsStopOfAll: deps.Supervisor.HoldsStopOfAll(),
+			FollowsKill:    deps.ChildRecords.FollowsKill(),
 		},
 		Saved:        p.saved,
 		Local:        p.local,
@@ -76,8 +79,21 @@ func (p *StandalonePart) Run(ctx context.Context) {
 	p.node.Run(ctx)
 }
 
+// Yielder returns the part that stops the scheduler for an upgrade in place. It must open after the HTTP server, so that
+// no request finds the scheduler stopped.
+func (p *StandalonePart) Yielder() base.Yielder { return standaloneYielder{part: p} }
+
+type standaloneYielder struct {
+	base.Idle
+	part *StandalonePart
+}
+
+// Open implements base.Part.
+func (standaloneYielder) Open() error { return nil }
+
 // Yield implements base.Yielder.
-func (p *StandalonePart) Yield(ctx context.Context) {
+func (y standaloneYielder) Yield(ctx context.Context) {
+	p := y.part
 	defer p.local.detach()
 	p.saved = nil
 	if p.node.IsDormant() {

@@ -72,7 +72,7 @@ func (s *nameServer) serve(ctx context.Context) {
 	for _, server := range []*dns.Server{
 		// The read timeout is effectively infinite, so that an idle server does not wake up periodically.
 		{PacketConn: s.udp, UDPSize: dns.DefaultMsgSize, ReadTimeout: math.MaxInt64},
-		{Listener: netutil.LimitListener(s.tcp, maxConnections)},
+		{Listener: netutil.LimitListener(s.tcp, listener.DescriptorShare(16, maxConnections))},
 	} {
 		server.Handler = s.zone
 		server.NotifyStartedFunc = func() {

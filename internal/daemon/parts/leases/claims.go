@@ -3,9 +3,11 @@ package leases
 import (
 	"fmt"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -28,6 +30,9 @@ type claim struct {
 	// lastCutOffAt is the last time at which the start waited without a majority of voters, or 0 if it never
 	// did.
 	lastCutOffAt time.Duration
+	// setDelay is the last result of Sets.CheckLease, and delayedAt the time from which catchUpWait counts.
+	setDelay  process.LeaseChecked
+	delayedAt time.Duration
 
 	// seized is true if an administrator has forced the process to run without a lease.
 	seized bool
@@ -116,7 +121,7 @@ func (p *Part) lateRenewal() time.Duration {
 // computeGrant decides whether a process may run, must wait, or is rejected. The caller must hold p.mu.
 func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
-	limit := p.deps.Config.Supvisors.StopTimeWithoutLease(c.Spec, p.duration())
+	limit := config.StopTimeWithoutLease(c.Spec, p.duration())
 	// A stop for a lost lease does not wait for requests.
 	g.StopTime = min(c.Spec.StopTimeout()-c.Spec.RequestTimeout, limit)
 	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.duration())
@@ -156,6 +161,8 @@ func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 			g.Kind = process.WaitForLease
 			g.Culprit = process.Majority
 		}
+	case c.setDelay != process.LeaseChecked{}:
+		g.LeaseChecked = c.setDelay
 	case v.GrantsAt > now:
 		g.Missing = "the end of earlier leases, " + formatSeconds(v.GrantsAt-now)
 		g.Kind = process.WaitForEarlierLeases
@@ -221,6 +228,8 @@ func (d *driver) restoreLeases() map[string]lease.Held {
 // about to expire. Ending a lease kills any of its processes that the watchdog missed.
 func (d *driver) syncClaims() {
 	d.core.AddHistories(d.histories.get())
+	// Many claims may wait at once, but most steps have none that does.
+	owners := sync.OnceValue(func() map[process.Namespec]string { return findOwners(d.view.Load(), fence.Now()) })
 	for name, c := range d.claims {
 		if c.Spec == nil && d.isStarted() {
 			p, lookupErr := d.deps.supervisor.Process(process.ParseNamespec(name))
@@ -232,6 +241,7 @@ func (d *driver) syncClaims() {
 		if c.released {
 			delete(d.claims, name)
 		} else if c.Spec != nil {
+			d.checkSets(c, owners)
 			d.requestLease(name, c)
 		}
 	}
@@ -275,10 +285,10 @@ func (d *driver) endLease(name string, c *claim) {
 }
 
 // requestLease makes the core acquire a lease, unless the takeover_check command has to pass first, or the node may
-// have missed a move or a new version of the replica.
+// have missed a set, a move or a new version of the replica.
 func (d *driver) requestLease(name string, c *claim) {
 	wasWanted := c.isWanted
-	c.isWanted = !d.needsTakeoverCheck(name, c) && !d.mayBeStale(c)
+	c.isWanted = !d.needsTakeoverCheck(name, c) && !d.mayBeStale(c) && c.setDelay == process.LeaseChecked{}
 	if c.isWanted {
 		d.core.Acquire(name, c.Due)
 	} else if wasWanted {

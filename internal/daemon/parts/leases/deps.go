@@ -23,6 +23,8 @@ type Deps struct {
 	// supervisor and children are set by Connect.
 	supervisor *supervisor.Supervisor
 	children   *child.System
+	// sets is set by ConnectSets.
+	sets Sets
 }
 
 // NewPart returns a part that is ready to be opened.
@@ -34,3 +36,6 @@ func (p *Part) Connect(sup *supervisor.Supervisor, children *child.System) {
 	p.deps.supervisor = sup
 	p.deps.children = children
 }
+
+// ConnectSets supplies the roll-outs, which open after the process manager. It must be called before Run.
+func (p *Part) ConnectSets(sets Sets) { p.deps.sets = sets }

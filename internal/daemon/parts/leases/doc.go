@@ -13,6 +13,7 @@
 //   - folders.go and watchdog.go: the folders and watchdogs that kill a process when its lease expires.
 //   - voters.go and status.go: the voting nodes, and the status of leases and the majority.
 //   - jobs.go, schedules.go and histories.go: scheduled jobs that run once in the cluster.
-//   - takeover.go and rejoin.go: checks that delay a start after a failover or a network partition.
+//   - takeover.go, rejoin.go and sets.go: checks that delay a start after a failover or a network partition.
 //   - peers.go and store.go: messages between nodes, and the state on disk.
+//   - release07.go: what only the previous release sends.
 package leases

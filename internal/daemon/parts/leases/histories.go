@@ -3,9 +3,11 @@ package leases
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
@@ -36,7 +38,7 @@ func openHistoryStore(deps *Deps) *historyStore {
 	var saved savedHistories
 	if err := deps.State.Load(historyFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		deps.Cluster.Log.Warn("cannot read the saved lease history, "+
-			"so the last owners and runs under QUORUM are not known until other nodes send them",
+			"so the last owners and runs of exclusive processes are not known until other nodes send them",
 			"error", err)
 	}
 	return &historyStore{deps: deps, changed: make(chan struct{}, 1), histories: saved.Processes, isSaved: true}
@@ -75,15 +77,29 @@ func (s *historyStore) save() {
 }
 
 // listUnsaved returns the jobs whose last stop or resumption is only in memory.
-func (s *historyStore) listUnsaved() (names []string) {
+func (s *historyStore) listUnsaved() (changes []ops.Change) {
 	var onDisk, inMemory savedHistories
 	s.deps.State.LoadUnsaved(historyFile, &onDisk, &inMemory)
 	for name, h := range inMemory.Processes {
 		if h.Schedule.Stopped != onDisk.Processes[name].Schedule.Stopped {
-			names = append(names, name)
+			changes = append(changes, describeSchedule(name, h.Schedule))
 		}
 	}
-	return names
+	return changes
+}
+
+func (s *historyStore) listStored() (changes []ops.Change) {
+	var onDisk savedHistories
+	s.deps.State.LoadStored(historyFile, &onDisk)
+	for name, h := range onDisk.Processes {
+		changes = append(changes, describeSchedule(name, h.Schedule))
+	}
+	return changes
+}
+
+func describeSchedule(job string, state lease.ScheduleState) ops.Change {
+	version := fmt.Sprintf("%s %s %d", historyFile, job, state.Clock)
+	return ops.Change{Kind: ops.ChangeOfProcess, Name: job, Version: version}
 }
 
 // saveInBackground saves each change in a goroutine. The returned function stops the goroutine and saves any

@@ -84,6 +84,7 @@ func (d *driver) updateJobs(v *lease.View) {
 	j := &d.jobs
 	policy := d.policy.Load()
 	view := d.deps.Cluster.View()
+	d.releaseStopsOfAll(v, view)
 	if j.policy != policy || j.view != view || j.isRejoining != d.partition.isWaiting {
 		d.placeJobs(policy, view)
 		d.clearRemovedOutcomes(view)
@@ -95,6 +96,7 @@ func (d *driver) updateJobs(v *lease.View) {
 			d.failLostRun(v, ns, now.Job)
 		}
 		if now != notified {
+			d.storeZone(ns, now)
 			j.notified[ns] = now
 			d.deps.supervisor.CheckLease(ns)
 		}

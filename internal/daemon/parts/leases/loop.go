@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/state/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -34,16 +36,19 @@ type driver struct {
 	lacksMajority   bool          // lacksMajority is true after the loss of the majority was logged.
 	jobs            jobs
 	partition       partition
+	inquiry         *setInquiry // inquiry is nil while this node is cut off.
+	localZone       schedule.HostZone
 }
 
 func (p *Part) loop(ctx context.Context) {
 	deps := p.deps
 	d := &driver{
-		Part:    p,
-		folders: openFolders(deps),
-		senders: senders{Part: p, queues: map[string]chan lease.Message{}},
-		jobs:    jobs{seen: map[process.Namespec]bool{}},
-		saves:   make(chan lease.Saved, 1),
+		Part:      p,
+		folders:   openFolders(deps),
+		senders:   senders{Part: p, queues: map[string]chan lease.Message{}},
+		jobs:      jobs{seen: map[process.Namespec]bool{}},
+		saves:     make(chan lease.Saved, 1),
+		localZone: describeZone(time.Local.String()),
 	}
 	d.saved = p.loadSaved()
 	saved := make(chan struct{})
@@ -92,7 +97,7 @@ func (d *driver) startCore(held map[string]lease.Held) {
 	cfg := lease.Config{
 		Self:      c.Nick(),
 		Lease:     options.LeaseDuration(),
-		IsDefault: options.OwnershipLease == 0,
+		IsDefault: options.LeaseDuration() == config.DefaultLease,
 		Random:    rand.Uint64,
 	}
 	for _, i := range c.Options.Instances {
@@ -130,6 +135,7 @@ func (d *driver) step(event func()) {
 		}
 	}()
 	d.followPartition()
+	d.followSets()
 	event()
 	if d.isYielding.Load() || d.deps.supervisor.State() != supervisor.Running {
 		d.core.Resign()

@@ -50,15 +50,16 @@ func (d *driver) storeSucceededRun(name string, c *claim) {
 func (p *Part) clusterJob(name string, lostNodes process.NameList) process.ClusterJob {
 	h := p.histories.get()[name]
 	job := process.ClusterJob{
-		LastDue:        h.LastDue(time.Now().Unix()),
-		Stopped:        h.Schedule.Stopped,
-		IsStoppedByAll: h.Schedule.StoppedByAllOn.Has(p.deps.Cluster.Nick()),
-		Request:        h.Schedule.Clock,
-		LastBegun:      h.LastRun.Due,
-		Token:          h.Owner.Token,
-		Outcome:        h.Outcome,
-		LostNodes:      lostNodes,
-		LacksMajority:  p.NoMajority() != "",
+		LastDue:       h.LastDue(time.Now().Unix()),
+		Stopped:       h.Schedule.Stopped,
+		Request:       h.Schedule.Clock,
+		Zone:          h.Zone.Zone,
+		LastBegun:     h.LastRun.Due,
+		Token:         h.Owner.Token,
+		Outcome:       h.Outcome,
+		LastSuccess:   h.LastSuccess().Time,
+		LostNodes:     lostNodes,
+		LacksMajority: p.NoMajority() != "",
 	}
 	v := p.view.Load()
 	if v == nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/cluster/node/enroll"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/process"
@@ -49,6 +50,8 @@ type Part struct {
 	mu     sync.Mutex
 	core   *lease.Core // core is nil until the loop runs.
 	claims map[string]*claim
+	// tentativeStops holds the stops of jobs that WithdrawStops may still undo.
+	tentativeStops map[process.Namespec]tentativeStop
 	// stepDone is closed during the next step of the driver. It is nil while no caller of nextStep waits.
 	stepDone chan struct{}
 }
@@ -69,12 +72,14 @@ func (p *Part) Open() error {
 	deps := p.deps
 	c := deps.Cluster
 	p.claims = map[string]*claim{}
+	p.tentativeStops = map[process.Namespec]tentativeStop{}
 	p.awake = make(chan struct{})
 	p.wakeups = make(chan struct{}, 1)
 	p.running, p.stop = context.WithCancel(context.Background())
 	p.wake = sync.OnceFunc(func() { close(p.awake) })
 	p.histories = openHistoryStore(deps)
 	deps.AddUnsaved(p.histories.listUnsaved)
+	deps.AddStored(p.histories.listStored)
 	p.useRules(c.Rules.Set())
 	c.Rules.BeforeApply(p.useRules)
 	deps.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveBatch))
@@ -83,6 +88,9 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.problems)
 	deps.AddProblems(p.folderProblems)
 	deps.AddMetrics(voterMetrics{part: p})
+	if deps.Identity != nil {
+		deps.Identity.SetVoters(func() enroll.Voters { return describeVoters(c.View(), p.Voters()) })
+	}
 	return nil
 }
 

@@ -11,7 +11,9 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/caller"
+	"github.com/supvisors/supvisors/internal/lib/shellword"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -86,9 +88,10 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 	case err != nil:
 		return err
 	case !p.LocalOwnership(found.Spec).Leased:
-		return rpc.NewFault(rpc.NotApplicable, name+" is not under QUORUM: use supervisorctl start instead")
+		return rpc.NewFault(rpc.NotApplicable, name+" is not exclusive: use supervisorctl start instead")
 	case v == nil || v.Majority:
-		return rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters, so use supervisorctl start "+name)
+		return rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters, so use supervisorctl start "+
+			shellword.Quote(name))
 	case found.Info.PID != 0:
 		return process.ErrAlreadyStarted
 	}
@@ -96,7 +99,7 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 		return err
 	}
 	sup.CheckLease(ns)
-	err = sup.StartProcess(caller.WithReason(ctx, caller.ReasonOther, "it was seized"), ns, false)
+	err = sup.StartProcess(caller.WithReason(ctx, caller.ReasonOther, "it was seized"), intent.Command{}, ns, false)
 	if errors.Is(err, process.ErrAlreadyStarted) { // The process was already waiting for the lease.
 		return nil
 	} else if err != nil {
@@ -134,7 +137,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error,
 			Check:    doctor.Majority,
-			Problem:  reason + ", so no process under QUORUM runs here",
+			Problem:  reason + ", so no exclusive process runs here",
 			Hint:     "bring the voters back; supervisorctl seize starts a process without a majority",
 			Instance: "none",
 			Shared:   true,

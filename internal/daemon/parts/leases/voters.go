@@ -135,8 +135,7 @@ func (p *Part) ConfirmVoters() ([]string, error) {
 	voters, _ := p.configuredVoters()
 	switch {
 	case d == nil || v == nil:
-		return nil, rpc.NewFault(rpc.NotApplicable,
-			"no rule has the partition_policy QUORUM, so there is nothing to confirm")
+		return nil, rpc.NewFault(rpc.NotApplicable, "no program is exclusive, so there is nothing to confirm")
 	case v.Majority:
 		return nil, rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters, so there is nothing to confirm")
 	case len(voters) == 0:

@@ -103,7 +103,8 @@ func (m *Part) newAPIDeps(directory *discovery.Directory) api.Deps {
 		Binary:            deps.DescribeBinary,
 		Upgrade:           deps.Upgrade,
 
-		UnsavedRequests:  deps.Unsaved,
+		UnsavedChanges:   deps.Unsaved,
+		StoredChanges:    deps.Stored,
 		HasUnsavedTokens: m.hasUnsavedTokens,
 
 		StateDir:  deps.State.Path(""),

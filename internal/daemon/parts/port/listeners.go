@@ -142,6 +142,8 @@ type listeners struct {
 	list  []*openListener
 	split *listener.Split // the first TCP port, or nil
 	ports []*listener.Split
+	// clients limits the connections to all listeners together.
+	clients *listener.Clients
 	// clientTLS is the result of loadClientTLS.
 	clientTLS *listener.TLSOptions
 	// verifyPeer is the middleware that admits only requests from cluster peers.
@@ -169,7 +171,7 @@ type openListener struct {
 
 // openListeners opens all configured ports and sockets. If one fails, it closes the others.
 func openListeners(deps *Deps) (*listeners, error) {
-	l := &listeners{Deps: deps, verifyPeer: rejectAll}
+	l := &listeners{Deps: deps, clients: listener.NewClients(), verifyPeer: rejectAll}
 	l.ctx, l.stop = context.WithCancelCause(deps.Sockets.With(context.Background()))
 	l.close = sync.OnceFunc(l.shutDown)
 	if err := l.open(deps.Config); err != nil {
@@ -200,7 +202,7 @@ func (l *listeners) open(cfg *config.Config) (err error) {
 		l.addFull(base.Listener{
 			InetServer: config.InetServer{Section: u.Section, Login: u.Login, GetActions: config.ConfirmActions},
 			Rest:       own,
-		}, listener.WithHost(peercred.Listener(ln)))
+		}, listener.WithHost(l.clients.Listener(peercred.Listener(ln))))
 	}
 	for _, i := range cfg.Inet {
 		ln, err := l.openPort(i)
@@ -272,7 +274,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 		if err != nil {
 			return nil, err
 		}
-		return netutil.LimitListener(peercred.Listener(ln), listener.MaxRESTClients), nil
+		return listener.WithHost(l.limitRest(ln)), nil
 	}
 	secure, err := configfiles.ServerTLS(r.Server)
 	if err != nil {
@@ -282,7 +284,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	ln = netutil.LimitListener(peercred.Listener(ln), listener.MaxRESTClients)
+	ln = l.limitRest(ln)
 	if secure != nil {
 		return tls.NewListener(ln, secure), nil
 	}
@@ -292,6 +294,11 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 	split := listener.NewSplit(ln, l.clientTLS, listener.FirstByteTimeout, l.Log.Logger)
 	l.ports = append(l.ports, split)
 	return split.HTTPListener(), nil
+}
+
+// limitRest applies the limits on connections to a socket that serves only the REST API.
+func (l *listeners) limitRest(ln net.Listener) net.Listener {
+	return l.clients.Listener(netutil.LimitListener(peercred.Listener(ln), listener.MaxRESTClients))
 }
 
 // openPort opens a TCP port. The first port is shared between HTTP and the gossip protocol.
@@ -310,7 +317,7 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	if offered == nil && secure == nil && !hasGossip {
 		offered = l.clientTLS
 	}
-	split := listener.NewSplit(ln, offered, listener.FirstByteTimeout, l.Log.Logger)
+	split := listener.NewSplit(l.clients.Listener(ln), offered, listener.FirstByteTimeout, l.Log.Logger)
 	l.ports = append(l.ports, split)
 	if l.split == nil {
 		l.split = split

@@ -8,9 +8,11 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/access/auth"
+	"github.com/supvisors/supvisors/internal/access/listener"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/lib/caller"
 	"github.com/supvisors/supvisors/rest"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // authRoutes maps each kind of access to the authentication settings of its routes.
@@ -77,11 +79,12 @@ func (ro router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // protect wraps h with the authentication that the given kind of access requires.
 func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
 	if a.Kind() == base.Peer {
-		return o.port.verifyPeer(o.port.Gate.ProtectPeer(h, a&base.Essential != 0))
+		return o.port.verifyPeer(listener.ExemptPeer(o.port.Gate.ProtectPeer(h, a&base.Essential != 0)))
 	}
 	route := authRoutes[a.Kind()]
 	route.AuthorizesItself = a&base.SelfAuthorizing != 0
 	route.NeedsVerifiedCaller = a&base.Verified != 0
+	route.Operable, _ = h.(auth.Operable)
 	if a.Kind() == base.REST && o.Rest != nil {
 		route.Origins = o.Rest.Origins
 	}
@@ -91,9 +94,20 @@ func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
 	if route.API != caller.XMLRPC {
 		route.Wait = o.port.AwaitStart
 	}
-	h = o.authenticator.Protect(h, route)
+	refuse := rest.Busy
+	if route.API == caller.XMLRPC {
+		refuse = writeBusyFault
+	}
+	// The login comes first, so that a refused caller takes no room from the others.
+	h = o.authenticator.Protect(o.port.clients.Admit(h, refuse), route)
 	if a.Kind() == base.REST && o.Rest != nil && !o.IsRESTOnly {
 		h = rest.CORS(o.Rest.Origins, h)
 	}
 	return h
+}
+
+// writeBusyFault is the counterpart of rest.Busy for XML-RPC.
+func writeBusyFault(w http.ResponseWriter, reason string) {
+	w.Header().Set("Content-Type", "text/xml")
+	_, _ = w.Write(rpc.EncodeFault(rpc.NewFault(rpc.Busy, reason))) // An error means that the client has disconnected.
 }

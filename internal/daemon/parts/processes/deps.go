@@ -1,6 +1,8 @@
 package processes
 
 import (
+	"context"
+
 	"github.com/supvisors/supvisors/internal/access/auth"
 	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/config"
@@ -31,6 +33,7 @@ type Deps struct {
 	RemoteStates supervisor.RemoteStates
 	Replicas     supervisor.ReplicaScheduler
 	AppSecrets   func(app string) []child.AppSecret
+	AwaitSecrets func(context.Context) error
 	// ChildRecords lists the children for the next daemon. It is nil if they are not recorded.
 	ChildRecords *leftover.File
 	// Leftovers are the processes that a killed daemon has left running.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/supvisors"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/state"
@@ -47,12 +49,6 @@ func (m *Part) Open() (err error) {
 		return err
 	}
 	o := deps.Config.Supervisord
-	if !o.NoCleanup && m.saved == nil && deps.IsExclusive {
-		for _, err := range supervisor.ClearChildLogs(o.ChildLogDir, o.Identifier,
-			supervisor.LogOwners(deps.Config)...) {
-			deps.Log.Warn(err.Error())
-		}
-	}
 	m.sandbox = sandbox.NewManager(sandbox.Config{
 		Daemon: deps.Config.Here + "\x00" + deps.State.Path("") + "\x00" + o.Identifier,
 		Log:    deps.Log.Logger,
@@ -67,14 +63,17 @@ func (m *Part) Open() (err error) {
 		Bus:           deps.Bus,
 		Env:           os.Environ(),
 		Worker:        deps.ManagerWorker,
-		Disabled:      m.disabled.Disabled(),
 		Inject:        deps.Environment,
 		AppSecrets:    deps.AppSecrets,
+		AwaitSecrets:  deps.AwaitSecrets,
+		SetsFolder:    deps.State.Path(configfiles.SetsFolder),
 		DrainRequests: deps.DrainRequests,
 		PageGate:      deps.RunPageGate,
 		SyslogName:    deps.SyslogName,
 		Leftovers:     deps.Leftovers,
 		Records:       deps.ChildRecords,
+		StateDir:      deps.State.Path(""),
+		InheritsLogs:  deps.IsExclusive,
 		Marks:         deps.Marks,
 		Jobs:          stateStore{Folder: deps.State},
 		Sockets:       deps.ProgramSockets,
@@ -88,7 +87,7 @@ func (m *Part) Open() (err error) {
 
 		AwaitReloaded: deps.AwaitReread,
 	}
-	deps.AddUnsaved(stateStore{Folder: deps.State}.listUnsaved)
+	deps.AddUnsaved(m.listUnsaved)
 	if o.RestoreState {
 		managerDeps.Desired = stateStore{Folder: deps.State}
 	} else {
@@ -106,11 +105,17 @@ func (m *Part) Open() (err error) {
 		m.children.WithholdFromApps(loaded.Credentials)
 		managerDeps.Saved = m.saved
 		managerDeps.Loaded = loaded
+	} else { // In an upgrade, the file may be older than the state that the previous binary hands over.
+		managerDeps.Disabled = m.disabled.Disabled()
 	}
 	deps.Gate.Configure(loaded, deps.NodeName)
 	m.supervisor, err = supervisor.New(deps.Config, managerDeps)
 	if err != nil {
 		return err
+	}
+	// Supvisors writes its disabilities_file at each start. The file in the state folder is already up to date.
+	if m.saved == nil && !filepath.IsAbs(statedir.DisabilitiesFile(deps.Config)) {
+		return nil
 	}
 	return m.disabled.Save(m.supervisor)
 }
@@ -232,25 +237,3 @@ func (m stateStore) Load() (w supervisor.DesiredState) {
 
 // Save implements supervisor.DesiredStore.
 func (m stateStore) Save(w supervisor.DesiredState) { m.Folder.Keep(desiredStateFile, w) }
-
-// listUnsaved returns the processes whose last start or stop is only in memory. It ignores the next runs of jobs, which
-// no user has requested.
-func (m stateStore) listUnsaved() (names []string) {
-	var desiredOnDisk, desired supervisor.DesiredState
-	m.LoadUnsaved(desiredStateFile, &desiredOnDisk, &desired)
-	for name, request := range desired.Processes {
-		if saved, isSaved := desiredOnDisk.Processes[name]; !isSaved || saved != request {
-			names = append(names, name)
-		}
-	}
-	var jobsOnDisk, jobs supervisor.Jobs
-	m.LoadUnsaved(jobsFile, &jobsOnDisk, &jobs)
-	for _, list := range []supervisor.Jobs{jobsOnDisk, jobs} { // A resumed job may have no entry.
-		for name := range list.Jobs {
-			if jobsOnDisk.Jobs[name].Stopped != jobs.Jobs[name].Stopped {
-				names = append(names, name)
-			}
-		}
-	}
-	return names
-}

@@ -39,7 +39,7 @@ func (p *Part) Catalog() *catalog.Catalog { return p.catalog }
 // Connect supplies the process manager, which opens later because it reports to the history.
 func (p *Part) Connect(sup *supervisor.Supervisor) {
 	p.supervisor = sup
-	// After an upgrade in place, some running replicas may be unlisted, because an earlier release started them.
+	// After an upgrade in place, the stored catalog may lack some of the replicas that are running already.
 	for _, known := range sup.Processes() {
 		p.catalog.Record(&known.Info, known.Spec)
 	}

@@ -12,7 +12,7 @@ import (
 // covers the time during which other nodes try to start the replica.
 const outageMemory = 30 * time.Minute
 
-// outages tracks the FATAL replicas of apps. They are retried for ever, but only their first failure raises an alarm.
+// outages tracks the FATAL replicas that are retried for ever. Only their first failure raises an alarm.
 type outages struct {
 	mu       sync.Mutex
 	failedAt map[process.Namespec]time.Time
@@ -20,7 +20,7 @@ type outages struct {
 
 // alarmFor records a change of state, and returns its alarm unless it belongs to a known outage.
 func (o *outages) alarmFor(i *process.Info, spec *process.Spec, now time.Time) string {
-	if spec == nil || !spec.AppDefaults.RetriesFatal {
+	if spec == nil || !spec.RetriesFatal() {
 		return alarm(i)
 	}
 	o.mu.Lock()

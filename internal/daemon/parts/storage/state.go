@@ -64,10 +64,7 @@ func (s *Part) findOrphans() {
 		s.childRecords, s.leftovers, err = leftover.Open(s.folder.Path(statedir.ChildrenFile), deps.Log.Logger)
 	}
 	if err != nil {
-		deps.Log.Warn(
-			"cannot save the list of child processes: if the daemon is killed, the next one will not find them",
-			"error",
-			err)
+		leftover.WarnUnsaved(deps.Log.Logger, err)
 		s.isExclusive = !errors.Is(err, disk.ErrInUse) && !errors.Is(err, leftover.ErrInUse)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/frontend/edge/balena/lock"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rest/device"
@@ -96,7 +97,7 @@ func (u *updater) restartForNewKey(ctx context.Context, op *operation, name stri
 		return nil
 	}
 	d.reportRestart(name)
-	return d.restartRunning(ctx, op, d.findSequence(name, wholeApp), running, nil)
+	return d.restartRunning(ctx, wholeApp.forStart(), op, d.findSequence(name, wholeApp), running, nil)
 }
 
 // errCancelled is the error for a group that is skipped because the update was canceled.
@@ -217,7 +218,7 @@ func (u *updater) restoreProcesses(ctx context.Context, name string) error {
 		if d.sup.IsStopRequested(p.Spec.Namespec()) {
 			continue
 		}
-		err := d.sup.StartProcessArgs(ctx, p.Spec.Namespec(), before[p.Spec.Name], false)
+		err := d.sup.StartProcessArgs(ctx, intent.Command{}, p.Spec.Namespec(), before[p.Spec.Name], false)
 		if err != nil && !errors.Is(err, process.ErrAlreadyStarted) {
 			failed = append(failed, err)
 		}

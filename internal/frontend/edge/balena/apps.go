@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rest/device"
 )
@@ -19,13 +20,12 @@ const wholeApp selection = ""
 
 func (s selection) has(p supervisor.Process) bool { return s == wholeApp || p.Spec.Name == string(s) }
 
-// forStart returns the context for a start or restart, which runs a job only if the client has named it. ctx must be
-// that of the operation, which does not inherit the values of the request.
-func (s selection) forStart(ctx context.Context) context.Context {
+// forStart returns the command for a start or restart, which runs a job only if the client has named it.
+func (s selection) forStart() intent.Command {
 	if s == wholeApp {
-		return ctx
+		return intent.Command{Via: intent.ByGroup}
 	}
-	return supervisor.NamingJobs(ctx)
+	return intent.Command{Via: intent.ByName}
 }
 
 // selectForStart returns the processes that a start or restart acts on. The result includes a manual task only if the
@@ -83,7 +83,7 @@ func (d *Device) startSome(
 		if len(elsewhere) == len(list) && len(elsewhere) > 0 && len(missing) == 0 {
 			return &device.BadRequest{Text: g.Name + " runs on " + joinNodeNames(elsewhere)}
 		}
-		err = d.startSelected(wanted.forStart(ctx), seq, cluster.SequenceComplete, here, missing)
+		err = d.startSelected(ctx, wanted.forStart(), seq, cluster.SequenceComplete, here, missing)
 		_, elsewhere = d.splitByLocation(list) // The rules may have placed some of them on other nodes.
 		started = d.containers(g.Name, elsewhere)
 		return err
@@ -115,7 +115,7 @@ func (d *Device) stopSome(
 	if err := d.withLock(ctx, app, force, func(ctx context.Context, _ *operation, g supervisor.Group) error {
 		list := filterProcesses(g.Processes, wanted.has)
 		withdrawErr := d.withdrawStarts(ctx, list)
-		err := d.sup.StopList(ctx, list)
+		err := d.sup.StopList(ctx, intent.Command{Via: intent.ByGroup}, list)
 		stopped = d.containers(g.Name, nil)
 		return errors.Join(withdrawErr, err)
 	}); err != nil {
@@ -136,7 +136,7 @@ func (d *Device) RestartService(ctx context.Context, app, service string, force 
 
 func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted selection) error {
 	return d.withLock(ctx, app, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
-		return d.restart(wanted.forStart(ctx), op, g.Name, wanted)
+		return d.restart(ctx, op, g.Name, wanted)
 	})
 }
 
@@ -152,22 +152,24 @@ func (d *Device) restart(ctx context.Context, op *operation, name string, wanted
 	if err != nil {
 		return err
 	}
+	cmd := wanted.forStart()
 	seq := d.findSequence(name, wanted)
 	missing := seq.listMissing()
 	d.reportRestart(name)
 	if running := filterProcesses(list, isRunning); len(running) > 0 {
-		return d.restartRunning(ctx, op, seq, running, missing)
+		return d.restartRunning(ctx, cmd, op, seq, running, missing)
 	}
 	op.unlock()
 	list = slices.DeleteFunc(list, seq.keepsForUsers)
-	if auto := filterProcesses(list, func(p supervisor.Process) bool { return p.Spec.Autostart }); len(auto) > 0 {
+	autostarts := func(p supervisor.Process) bool { return d.sup.Autostarts(p.Spec) }
+	if auto := filterProcesses(list, autostarts); len(auto) > 0 {
 		list = auto
 	}
 	here, elsewhere := d.splitByLocation(list)
 	if len(here)+len(missing) == 0 && len(elsewhere) > 0 {
 		return &device.BadRequest{Text: name + " runs on " + joinNodeNames(elsewhere)}
 	}
-	return d.startSelected(ctx, seq, cluster.SequenceComplete, seq.withoutMembersOfOtherNodes(here), missing)
+	return d.startSelected(ctx, cmd, seq, cluster.SequenceComplete, seq.withoutMembersOfOtherNodes(here), missing)
 }
 
 func (d *Device) reportRestart(name string) {
@@ -176,21 +178,22 @@ func (d *Device) reportRestart(name string) {
 
 // restartRunning stops running processes of one application, and starts them again together with missing.
 func (d *Device) restartRunning(
-	ctx context.Context, op *operation, seq sequence, running []supervisor.Process, missing []cluster.SequenceTarget,
+	ctx context.Context, cmd intent.Command, op *operation, seq sequence, running []supervisor.Process,
+	missing []cluster.SequenceTarget,
 ) error {
-	ctx, done := supervisor.ForRestart(ctx)
+	cmd, done := supervisor.ForRestart(ctx, cmd)
 	defer done()
 	// Until the cluster has their tickets, a restart on another node could take these processes for missing ones.
 	ordered := filterProcesses(running, func(p supervisor.Process) bool { return seq.find(p) != nil })
 	d.sup.ExpectStarts(ordered, true)
-	err := d.sup.StopList(ctx, running)
+	err := d.sup.StopList(ctx, cmd, running)
 	op.unlock()
 	if err != nil {
 		missing = nil // A step must not run beside a process that has not stopped.
 	}
 	down := d.stillDown(running)
 	d.sup.ExpectStarts(ordered, false)
-	return errors.Join(err, d.startSelected(ctx, seq, cluster.SequenceStart, down, missing))
+	return errors.Join(err, d.startSelected(ctx, cmd, seq, cluster.SequenceStart, down, missing))
 }
 
 // containers returns the current container IDs of the processes of a group.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -164,10 +165,11 @@ func TestStartFails(t *testing.T) {
 func TestRestart(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
-	if err := w.sup.StartProcessArgs(t.Context(), process.ParseNamespec("grp:c"), "--more", true); err != nil {
+	if err := w.sup.StartProcessArgs(t.Context(), intent.Command{}, process.ParseNamespec("grp:c"),
+		"--more", true); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.sup.StopProcess(t.Context(), process.ParseNamespec("grp:b"), true); err != nil {
+	if err := w.sup.StopProcess(t.Context(), intent.Command{}, process.ParseNamespec("grp:b"), true); err != nil {
 		t.Fatal(err)
 	}
 	before := w.pids()
@@ -206,7 +208,7 @@ func TestRestartTellsTheTruth(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	// Another client starts the process first.
-	if err := w.sup.StartList(ctx, []supervisor.Process{p}); err != nil {
+	if err := w.sup.StartList(ctx, intent.Command{Via: intent.ByGroup}, []supervisor.Process{p}); err != nil {
 		t.Error(err)
 	}
 	for what, err := range map[string]error{"restart": w.RestartApp(t.Context(), "bad", false), "start": func() error {

@@ -77,6 +77,7 @@ type Config struct {
 type Cluster interface {
 	View() *cluster.View
 	Health() node.Health
+	CheckPeer(ctx context.Context, identifier string) error
 	Ask(context.Context, cluster.Request) (any, error)
 }
 
@@ -237,6 +238,10 @@ func (d *Device) groups() []string {
 
 // group returns the group with the given name or numeric ID, or a *device.UnknownApp error.
 func (d *Device) group(app string) (supervisor.Group, error) {
+	// Some routes ask for each application by its name, so a name must be found without a list of all groups.
+	if g, err := d.sup.Group(app); err == nil {
+		return g, nil
+	}
 	name, err := d.AppName(app)
 	if err != nil {
 		return supervisor.Group{}, err

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/lib/wakeup"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -115,7 +116,7 @@ func (d *Device) undoPowerAction(ctx context.Context, op *operation, before []su
 	}
 	op.unlock()
 	op.releaseReplicas(ctx)
-	return d.sup.StartList(ctx, d.stillDown(d.withoutTasks(before)))
+	return d.sup.StartList(ctx, intent.Command{Via: intent.ByGroup}, d.stillDown(d.withoutTasks(before)))
 }
 
 // errHostStillUp means that the reboot or shutdown command succeeded, but the host is still running.

@@ -125,7 +125,7 @@ func (p *probe) probeTargets(ctx context.Context) {
 		return
 	}
 	p.reach.Store(&Reach{When: time.Now(), Targets: answers})
-	p.countLaggingPeers(answers)
+	p.countLaggingPeers(ctx, answers)
 }
 
 func (p *probe) isReachable(ctx context.Context, address string) bool {
@@ -137,8 +137,9 @@ func (p *probe) isReachable(ctx context.Context, address string) bool {
 	return true
 }
 
-// countLaggingPeers updates laggingRounds from the results of one probe round.
-func (p *probe) countLaggingPeers(answers map[string]bool) {
+// countLaggingPeers updates laggingRounds from the results of one probe round. A peer counts only if its daemon
+// answers, because the kernel also accepts connections for a frozen daemon, whose lag is no fault of this node.
+func (p *probe) countLaggingPeers(ctx context.Context, answers map[string]bool) {
 	unread := map[string]int{}
 	before := *p.laggingRounds.Load()
 	behind := map[string]bool{}
@@ -148,8 +149,10 @@ func (p *probe) countLaggingPeers(answers map[string]bool) {
 	for _, name := range p.d.upToDatePeers() {
 		delete(behind, name)
 	}
-	for name, failed := range behind {
-		if failed {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	for name, isReachable := range behind {
+		if isReachable && p.d.isResponding(ctx, name) {
 			unread[name] = before[name] + 1
 		}
 	}

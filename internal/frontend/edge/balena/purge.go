@@ -36,9 +36,9 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 	return d.withLock(ctx, app, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
 		before := filterProcesses(g.Processes, isRunning)
 		seq := d.findSequence(g.Name, wholeApp)
-		ctx, done := supervisor.ForRestart(ctx)
+		cmd, done := supervisor.ForRestart(ctx, wholeApp.forStart())
 		defer done()
-		err := d.sup.StopList(ctx, g.Processes)
+		err := d.sup.StopList(ctx, cmd, g.Processes)
 		if err == nil {
 			// Check again, because the application could change the directory until it stopped.
 			err = d.checkDataDir(dir)
@@ -54,7 +54,7 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 		}
 		op.unlock()
 		down := d.stillDown(d.withoutTasks(before))
-		return errors.Join(err, d.startSelected(ctx, seq, cluster.SequenceStart, down, nil))
+		return errors.Join(err, d.startSelected(ctx, cmd, seq, cluster.SequenceStart, down, nil))
 	})
 }
 

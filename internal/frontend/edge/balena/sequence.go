@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -73,13 +74,14 @@ func (s sequence) withoutMembersOfOtherNodes(list []supervisor.Process) []superv
 // startSelected starts local processes of one application, and the missing members of its sequence. If there is a
 // sequence, the cluster orders the starts, and places the processes that the rules forbid on this node.
 func (d *Device) startSelected(
-	ctx context.Context, s sequence, mode cluster.SequenceMode, list []supervisor.Process, missing []cluster.SequenceTarget,
+	ctx context.Context, cmd intent.Command, s sequence, mode cluster.SequenceMode, list []supervisor.Process,
+	missing []cluster.SequenceTarget,
 ) error {
 	if s.app == nil || len(list)+len(missing) == 0 {
-		return d.sup.StartList(ctx, list)
+		return d.sup.StartList(ctx, cmd, list)
 	}
 	if !d.cluster.View().OrdersStartOf(s.app.Name) {
-		return d.startWithoutMaster(ctx, s, list)
+		return d.startWithoutMaster(ctx, cmd, s, list)
 	}
 	request := cluster.RunSequence{Mode: mode, Application: s.app.Name, Strategy: s.app.Rules.StartingStrategy, Wait: true}
 	var others []supervisor.Process
@@ -97,14 +99,16 @@ func (d *Device) startSelected(
 	}
 	// Both kinds of processes start side by side, because either may depend on the other.
 	othersErr := make(chan error, 1)
-	go func() { othersErr <- d.sup.StartList(ctx, others) }()
+	go func() { othersErr <- d.sup.StartList(ctx, cmd, others) }()
 	err := cluster.SequenceError(d.cluster.Ask(ctx, request))
 	return errors.Join(err, <-othersErr)
 }
 
 // startWithoutMaster starts the processes that the rules allow on this node, and returns an error for each other one. A
 // process that the request has stopped starts in any case, because no other node can take it now.
-func (d *Device) startWithoutMaster(ctx context.Context, s sequence, list []supervisor.Process) error {
+func (d *Device) startWithoutMaster(
+	ctx context.Context, cmd intent.Command, s sequence, list []supervisor.Process,
+) error {
 	var allowed []supervisor.Process
 	var failures []error
 	for _, local := range list {
@@ -115,7 +119,7 @@ func (d *Device) startWithoutMaster(ctx context.Context, s sequence, list []supe
 				"that could choose another. Send the request to an allowed node", p.Namespec))
 		}
 	}
-	return errors.Join(append(failures, d.sup.StartList(ctx, allowed))...)
+	return errors.Join(append(failures, d.sup.StartList(ctx, cmd, allowed))...)
 }
 
 // withdrawStarts sends a stop to the cluster for those processes of one application that are down and have a pending

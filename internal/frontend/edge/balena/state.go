@@ -96,8 +96,7 @@ func (d *Device) App(_ context.Context, app string, secrets bool) (device.App, e
 		Name:   g.Name,
 		Status: applicationState(g.Processes),
 	}}
-	a.Commit, a.UUID = commit(slices.DeleteFunc(d.sup.Active(),
-		func(other config.Group) bool { return other.Name != g.Name })), appUUID(g.Name)
+	a.Commit, a.UUID = commit([]config.Group{*g.Config}), appUUID(g.Name)
 	a.Release = numericID(a.Commit)
 	for _, p := range g.Processes {
 		a.Services = append(a.Services, device.Service{

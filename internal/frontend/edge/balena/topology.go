@@ -1,6 +1,7 @@
 package balena
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -25,6 +26,8 @@ type topology interface {
 	peers() map[string]string
 	// upToDatePeers returns the identifiers of the peers that have replicated the whole state of this node.
 	upToDatePeers() []string
+	// isResponding reports whether the daemon of a peer answers a request before ctx ends.
+	isResponding(ctx context.Context, identifier string) bool
 	// clusterApplications returns the applications that the cluster knows.
 	clusterApplications() []*cluster.ApplicationView
 	// otherNodeRunning returns the identifier of another node on which a managed process is up, or "".
@@ -98,6 +101,10 @@ func (c clustered) upToDatePeers() []string {
 	return identifiers
 }
 
+func (c clustered) isResponding(ctx context.Context, identifier string) bool {
+	return c.node.CheckPeer(ctx, identifier) == nil
+}
+
 func (c clustered) clusterApplications() []*cluster.ApplicationView {
 	return c.node.View().Applications
 }
@@ -138,6 +145,7 @@ func (s standalone) resolveNodeName(name string) (string, error) {
 func (standalone) canHavePeers() bool                              { return false }
 func (standalone) peers() map[string]string                        { return map[string]string{} }
 func (standalone) upToDatePeers() []string                         { return nil }
+func (standalone) isResponding(context.Context, string) bool       { return false }
 func (standalone) clusterApplications() []*cluster.ApplicationView { return nil }
 func (standalone) otherNodeRunning(process.Namespec) string        { return "" }
 func (standalone) clusterState() string                            { return "" }

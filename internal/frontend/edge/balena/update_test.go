@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/frontend/edge/balena/lock"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
@@ -46,7 +47,7 @@ func TestUpdate(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
 	// grp:c has no autostart, so the test starts it.
-	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("grp:c"), true); err != nil {
+	if err := w.sup.StartProcess(t.Context(), intent.Command{}, process.ParseNamespec("grp:c"), true); err != nil {
 		t.Fatal(err)
 	}
 	before := w.pids()
@@ -86,7 +87,7 @@ func TestStopDuringUpdate(t *testing.T) {
 	w.sup.Configure(strings.Replace(group, "CONT", "TERM", 1))
 	w.Update(false, false)
 	w.sup.Wait("grp:a", process.Stopping)
-	_, stopErr := w.sup.StopAll(t.Context(), false)
+	_, stopErr := w.sup.StopAll(t.Context(), intent.Command{}, false)
 	w.sup.Wait("grp:b", process.Stopped)
 	killErr := w.sup.SignalProcess(t.Context(), process.ParseNamespec("grp:a"), syscall.SIGKILL)
 	if err := errors.Join(stopErr, killErr); err != nil {
@@ -217,7 +218,7 @@ func TestUpdateOfTheDaemonItself(t *testing.T) {
 func TestUpdateThatHalfFails(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
-	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("grp:c"), true); err != nil {
+	if err := w.sup.StartProcess(t.Context(), intent.Command{}, process.ParseNamespec("grp:c"), true); err != nil {
 		t.Fatal(err)
 	}
 	a := w.pids()["a"]
@@ -252,7 +253,7 @@ func TestUpdateThatHalfFails(t *testing.T) {
 func TestUpdateForgets(t *testing.T) {
 	w := newWorld(t, programs, nil)
 	w.sup.Wait("grp:b", process.Running)
-	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("grp:c"), true); err != nil {
+	if err := w.sup.StartProcess(t.Context(), intent.Command{}, process.ParseNamespec("grp:c"), true); err != nil {
 		t.Fatal(err)
 	}
 	elsewhere := func(text string) {

@@ -272,6 +272,8 @@ func newTeam(others ...string) *team {
 func (c *team) View() *cluster.View { return c.view.Load() }
 func (c *team) Health() node.Health { return *c.health.Load() }
 
+func (c *team) CheckPeer(context.Context, string) error { return nil }
+
 // Ask records a request to the cluster.
 func (c *team) Ask(_ context.Context, r cluster.Request) (any, error) {
 	c.mu.Lock()

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
 	"github.com/supvisors/supvisors/internal/cluster/node/gossip"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -34,11 +35,11 @@ func (l supLocal) All() (all []node.LocalProcess) {
 }
 
 func (l supLocal) Start(_ context.Context, ns process.Namespec, args string) error {
-	return l.sup.StartProcessArgs(context.Background(), ns, args, false)
+	return l.sup.StartProcessArgs(context.Background(), intent.Command{IsFromCluster: true}, ns, args, false)
 }
 
 func (l supLocal) Stop(_ context.Context, ns process.Namespec) error {
-	return l.sup.StopProcess(context.Background(), ns, false)
+	return l.sup.StopProcess(context.Background(), intent.Command{IsFromCluster: true}, ns, false)
 }
 
 func (l supLocal) UseArgs(process.Namespec, string)    {}
@@ -196,8 +197,15 @@ func TestRealCluster(t *testing.T) {
 			return where(nodes[1]) == want && where(nodes[0]) == want
 		})
 	}
+	// The Agent asks the Supervisor, which shows a new state only after it has sent the event to the cluster.
+	runningHere := func() {
+		t.Helper()
+		placed("a n1, b n1")
+		w.sup.Wait("web:a", process.Running)
+		w.sup.Wait("web:b", process.Running)
+	}
 	operation()
-	placed("a n1, b n1")
+	runningHere()
 
 	app := w.Application("web")
 	w.history.mu.Lock()
@@ -216,7 +224,7 @@ func TestRealCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	placed("a n1, b n1")
+	runningHere()
 
 	if err := w.Unregister(ctx, leave); err != nil {
 		t.Fatal(err)

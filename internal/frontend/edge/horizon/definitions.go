@@ -130,8 +130,8 @@ func reconcile(list, now []definition) (next []definition, changed bool) {
 	changed = len(ended) > 0
 	for _, d := range now {
 		if i := slices.IndexFunc(next, func(old definition) bool { return !old.Archived && same(d, old) }); i >= 0 {
-			// The replicas of an app come and go within one version.
-			if d.AppVersion > 0 && !reflect.DeepEqual(next[i].Processes, d.Processes) {
+			// The replicas of an app come and go within one version, and the rules may change the default of autostart.
+			if !reflect.DeepEqual(next[i].Processes, d.Processes) {
 				next[i].Processes = d.Processes
 				changed = true
 			}
@@ -185,7 +185,7 @@ func (a *Agent) activeDefinitions() (now []definition) {
 			AppVersion: g.AppVersion(),
 		}
 		for _, spec := range g.Specs {
-			d.Processes = append(d.Processes, describeProcess(spec))
+			d.Processes = append(d.Processes, a.describeProcess(spec))
 		}
 		id := sha256.Sum256(slices.Concat([]byte(g.Name+"\x00"+strconv.FormatInt(d.Updated.UnixNano(), 10)+"\x00"),
 			d.Hash))
@@ -204,14 +204,14 @@ func modTimeOrNow(file string) time.Time {
 	return time.Now()
 }
 
-func describeProcess(s *process.Spec) agent.Process {
+func (a *Agent) describeProcess(s *process.Spec) agent.Process {
 	return agent.Process{
 		Name:        s.Name,
 		Command:     s.Command,
 		Environment: environmentOf(s),
 		Directory:   s.Directory,
 		User:        s.User,
-		Autostart:   s.Autostart,
+		Autostart:   a.sup.Autostarts(s),
 	}
 }
 

@@ -52,6 +52,11 @@ type Part struct {
 // loadRegistration opens the event log, and returns how the node joins its cluster according to the last registration
 // that a client has made.
 func (p *Part) loadRegistration(deps *Deps) (j clusternode.Joining, err error) {
+	if deps.PreviousVersion == "" { // An upgrade in place does not change the membership.
+		if err := finishJoin(deps.State, deps.Config.Agent); err != nil {
+			deps.Log.Error("cannot register the node after its join", "error", err)
+		}
+	}
 	if deps.Config.Agent == nil {
 		return j, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rest/agent"
 )
@@ -93,10 +94,10 @@ func TestEnvironment(t *testing.T) {
 	wantList(t, "stale after a change for all", stale(), []string{"1", "2"})
 	for _, name := range []string{"one", "two"} {
 		ns := process.ParseNamespec(name)
-		if err := w.sup.StopProcess(t.Context(), ns, true); err != nil {
+		if err := w.sup.StopProcess(t.Context(), intent.Command{}, ns, true); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.sup.StartProcess(t.Context(), ns, false); err != nil {
+		if err := w.sup.StartProcess(t.Context(), intent.Command{}, ns, false); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -111,9 +112,9 @@ func TestEnvironment(t *testing.T) {
 	}
 	wantList(t, "stale after a change that changes nothing", stale(), nil)
 	w.again()
-	w.sup.StopAll(t.Context(), true)
+	w.sup.StopAll(t.Context(), intent.Command{}, true)
 	os.Remove(w.sup.Path("one.env"))
-	w.sup.StartAll(t.Context(), false)
+	w.sup.StartAll(t.Context(), intent.Command{}, false)
 	w.environment("one.env", "FOO", "user")
 	want(t, "processes", len(w.sup.Processes()), 2)
 }
@@ -129,7 +130,7 @@ func TestRestartOnInput(t *testing.T) {
 	w.environment("one.env", "FOO", "user")
 	want(t, "two goes on", w.sup.Wait("two", process.Running).PID, before)
 	wantList(t, "reasons", w.history.why(), []string{"one 120 user input changed"})
-	if err := w.sup.StopProcess(t.Context(), process.ParseNamespec("one"), true); err != nil {
+	if err := w.sup.StopProcess(t.Context(), intent.Command{}, process.ParseNamespec("one"), true); err != nil {
 		t.Fatal(err)
 	}
 	if err := w.Edit(t.Context(), adding(input("2", "FOO", "again", "one"))); err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -106,7 +107,7 @@ func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bo
 	}
 	if !suspend {
 		a.resume(ctx, g)
-	} else if err := a.sup.StopList(supervisor.WithTemporaryReplicaStops(ctx), g.Processes); err != nil {
+	} else if err := a.sup.StopList(ctx, temporaryStop(), g.Processes); err != nil {
 		return err
 	}
 	a.logServiceEvent(eventlog.CodeConfigStateChanged, "Complete changing the state of service "+g.Name+" to "+word+".",
@@ -118,7 +119,7 @@ func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bo
 // start it, or those of its processes that are missing.
 func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 	a.start(ctx, slices.DeleteFunc(slices.Clone(g.Processes), func(p supervisor.Process) bool {
-		return !p.Spec.Autostart || a.cluster.View().OtherNodeRunning(p.Spec.Namespec()) != ""
+		return !a.sup.Autostarts(p.Spec) || a.cluster.View().OtherNodeRunning(p.Spec.Namespec()) != ""
 	}))
 	app := a.cluster.View().Application(g.Name)
 	if app == nil || !app.Rules.Managed {
@@ -163,9 +164,9 @@ func (a *Agent) start(ctx context.Context, list []supervisor.Process) {
 	for _, p := range list {
 		var err error
 		if p.Spec.RunsOnSchedule() {
-			_, err = a.sup.ResumeJob(ctx, p.Spec.Namespec())
+			_, err = a.sup.ResumeJob(ctx, intent.Command{}, p.Spec.Namespec())
 		} else {
-			err = a.sup.StartProcess(ctx, p.Spec.Namespec(), false)
+			err = a.sup.StartProcess(ctx, intent.Command{}, p.Spec.Namespec(), false)
 		}
 		if err != nil && !errors.Is(err, process.ErrAlreadyStarted) {
 			a.log.Warn("cannot start a process of a resumed application", "process", p.Spec.Namespec(), "error", err)
@@ -177,4 +178,9 @@ func (a *Agent) start(ctx context.Context, list []supervisor.Process) {
 func isRejectedFor(err error, reason cluster.Reason) bool {
 	e, ok := errors.AsType[*cluster.RequestError](err)
 	return ok && e.Reason == reason
+}
+
+// temporaryStop returns the command for a stop that the agent has decided by itself.
+func temporaryStop() intent.Command {
+	return intent.Command{Via: intent.ByGroup, IsTemporaryForReplicas: true}
 }

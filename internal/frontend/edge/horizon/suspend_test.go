@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -40,7 +41,7 @@ func TestSuspend(t *testing.T) {
 	if s := state(); !s["web"] || s["own"] || w.enabled["a"] || w.enabled["b"] || len(w.enabled) != 2 {
 		t.Error(s, w.enabled)
 	}
-	if err := w.sup.StartProcess(t.Context(), process.ParseNamespec("web:a"), false); !errors.Is(err,
+	if err := w.sup.StartProcess(t.Context(), intent.Command{}, process.ParseNamespec("web:a"), false); !errors.Is(err,
 		process.ErrDisabled) {
 		t.Error(err)
 	}
@@ -53,7 +54,7 @@ func TestSuspend(t *testing.T) {
 	suspend(false, "web", "own")
 	w.sup.Wait("web:a", process.Running)
 	w.sup.Wait("web:b", process.Running)
-	const startMissing = "cluster.StartMissing{Scope:[web:*] Also:[] Node: IsByUser:true}"
+	startMissing := fmt.Sprintf("%T%+[1]v", cluster.StartMissing{Scope: []string{"web:*"}, IsByUser: true})
 	wantAsked := func(requests ...string) {
 		t.Helper()
 		var all []string
@@ -144,7 +145,7 @@ func TestCancel(t *testing.T) {
 	start := func(names ...string) {
 		t.Helper()
 		for _, name := range names {
-			if err := w.sup.StartProcess(ctx, process.ParseNamespec(name), false); err != nil {
+			if err := w.sup.StartProcess(ctx, intent.Command{}, process.ParseNamespec(name), false); err != nil {
 				t.Fatal(err)
 			}
 			w.sup.Wait(name, process.Running)

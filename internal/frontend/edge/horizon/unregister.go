@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/node"
+	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/lib/heartbeat"
 	"github.com/supvisors/supvisors/internal/state/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -65,6 +66,9 @@ func (a *Agent) beginLeaving(ctx context.Context, u agent.Unregistration) error 
 	// Save the name and pattern that were derived from the configuration, so that clients see no change.
 	if m.isAutomatic {
 		m.isAutomatic, m.Name, m.Pattern = false, a.nick(), a.defaultPattern()
+	}
+	if err := a.remove(statedir.JoinedFile); err != nil { // An earlier join must not undo this unregistration.
+		return err
 	}
 	m.state = agent.Unconfiguring
 	m.DeepClean = u.DeepClean
@@ -153,7 +157,7 @@ func (a *Agent) stopReplicas(ctx context.Context) error {
 		return nil
 	}
 	replicas := slices.DeleteFunc(a.sup.Processes(), func(p supervisor.Process) bool { return p.Spec.Replica == nil })
-	return a.sup.StopList(supervisor.WithTemporaryReplicaStops(ctx), replicas)
+	return a.sup.StopList(ctx, temporaryStop(), replicas)
 }
 
 // managedGroups returns the local groups that the cluster manages.
@@ -196,7 +200,7 @@ func (a *Agent) stopGroups(ctx context.Context, names ...string) error {
 		g, _ := a.sup.Group(name)
 		all = append(all, g.Processes...)
 	}
-	return a.sup.StopList(supervisor.WithTemporaryReplicaStops(ctx), all)
+	return a.sup.StopList(ctx, temporaryStop(), all)
 }
 
 // deepClean deletes the settings that clients have made and the saved service definitions.

@@ -114,7 +114,7 @@ node: tar xzf FILE config
 Tokens and nodes that were revoked in the replaced state stay revoked. The command lists the tokens for which it
 cannot determine whether they were revoked.
 
-Processes under QUORUM wait until the node reaches a node that was not restored, or until you run
+Exclusive processes wait until the node reaches a node that was not restored, or until you run
 supervisorctl confirm-voters.
 
 On failure, the exit status is 1 and nothing is changed.`,

@@ -60,6 +60,6 @@ export function LastDay({ value, error }) {
     <ul class="totals">${kinds.map(total)}</ul>
     <ul class="rows">${rows.slice(0, maxRows).map((row) => html`<${Row} key=${row[0].key} events=${row} />`)}</ul>
     ${value?.missing.length > 0 && html`<p class="legend gap">
-      Events may be missing, because the history of ${plural(value.missing.length, 'node')} is unavailable.</p>`}
+      Events may be missing, because the history of ${nodeNames(value.missing)} is unavailable.</p>`}
     ${value?.truncated && html`<p class="legend">Only events since ${formatTime(events[0].time)} are counted.</p>`}<//>`;
 }

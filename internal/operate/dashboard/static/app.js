@@ -1,9 +1,10 @@
 // This module is the entry point. It draws the header, and selects the page for the URL.
 import { html, render, useLayoutEffect } from './vendor/standalone.module.js';
-import { Button, Icon, State, Since, Search, plural } from './ui.js';
-import { listen, start, state, useStore, nick } from './store.js';
-import { useRoute, currentRoute, navigate, pagePath, root } from './router.js';
-import { areProblemsKnown, awaitedNames, countStates, failures, readOnly, isServing, subjectOf } from './facts.js';
+import { Button, Icon, State, Search, plural } from './ui.js';
+import { isStale, listen, start, state, useStore, nick } from './store.js';
+import { useRoute, currentRoute, navigate, pagePath } from './router.js';
+import { areProblemsKnown, awaitedNames, countStates, failures, readOnly, subjectOf } from './facts.js';
+import { ConnectionBanner, ConnectionLamp } from './connection.js';
 import { Menu, toggleMenu } from './menu.js';
 import { Notices } from './notices.js';
 import { Dialogs } from './dialog.js';
@@ -35,7 +36,7 @@ function Page() {
   const route = useRoute();
   const [View] = route.page === 'processes' && route.args.length ? [ProcessPage] : pages[route.page] || pages[''];
   useLayoutEffect(updateAlarm);
-  return html`<${DisconnectedBanner} /><${NoMajorityBanner} /><${View} key=${[route.page, ...route.args.slice(0, 2)]
+  return html`<${NoMajorityBanner} /><${View} key=${[route.page, ...route.args.slice(0, 2)]
     .join('/')} ...${route} />`;
 }
 
@@ -65,9 +66,10 @@ function updateAlarm() {
   const subject = page === 'processes' && args.length ? args.filter((x, i) => x !== args[i - 1]).join(':')
     : args[0] || pages[page]?.[1] || 'Overview';
   const tab = page === 'nodes' && args[1] ? ` ${args[1]}` : '';
-  document.title = `${bad ? `(${bad}!) ` : ''}${subject}${tab} · ${state.cluster.name || 'Supvisors'}`;
+  const mark = isStale() ? '(?) ' : bad ? `(${bad}!) ` : '';
+  document.title = `${mark}${subject}${tab} · ${state.cluster.name || 'Supvisors'}`;
   const calm = awaitedNames().length || state.cluster.no_majority ? '%234263d7' : '%232e7d32';
-  const colour = bad && state.connection !== 'lost' ? '%23c62828' : areProblemsKnown() ? calm : '%23888';
+  const colour = bad && !isStale() ? '%23c62828' : areProblemsKnown() ? calm : '%23888';
   if (iconColour === colour) return;
   iconColour = colour;
   let link = /** @type {HTMLLinkElement} */ (document.querySelector('link[rel~=icon]'));
@@ -76,33 +78,12 @@ function updateAlarm() {
   link.href = `data:image/svg+xml,<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="${colour}"/>${bad ? '<path d="M8 3v6M8 11v2" stroke="white" stroke-width="2"/>' : ''}</svg>`;
 }
 
-// DisconnectedBanner appears when the node that serves the page is unreachable. It links to the other nodes.
-function DisconnectedBanner() {
-  useStore('connection');
-  if (state.connection !== 'lost') return null;
-  const others = state.nodes.filter((n) => n.id !== state.cluster.self && isServing(n) && n.port);
-  return html`<div class="note bad" role="alert"><p><b>${nick(state.cluster.self)
-    || 'The node'} does not respond.</b> The page shows the state of <${Since}
-      t=${state.lastContact / 1000 + state.skew} /> ago.</p>
-    ${others.length > 0
-      && html`<p>Continue on another node: ${others.map((n) =>
-        html`<a class="b" href=${`${location.protocol}//${n.host}:${n.port}/${location.href.slice(root.length)}`}>
-          ${n.nick}</a> `)}</p>`}</div>`;
-}
-
 function NoMajorityBanner() {
   useStore('cluster');
   return state.cluster.no_majority
     ? html`<p class="note bad" role="alert">Exclusive processes cannot run here: ${state.cluster.no_majority}.</p>`
     : null;
 }
-
-const connectionStyles = {
-  live: ['dot', 'good', 'live'],
-  connecting: ['half', 'busy', 'connecting'],
-  polling: ['half', 'warn', 'every 5 s'],
-  lost: ['cross', 'bad', 'stale for'],
-};
 
 const skipTo = (e, selector) => {
   e.preventDefault();
@@ -117,7 +98,8 @@ function Header() {
   const problems = failures().length;
   const down = [...state.health.values()].filter((word) => word === 'down').length;
   let alarm = null;
-  if (cluster.no_majority) alarm = ['cross', 'bad', 'no majority'];
+  if (isStale()) alarm = ['what', 'idle', 'unknown'];
+  else if (cluster.no_majority) alarm = ['cross', 'bad', 'no majority'];
   else if (problems && down) alarm = ['cross', 'bad', `${plural(down, 'app')} down`];
   else if (problems) alarm = ['alert', 'warn', 'degraded'];
   else if (!areProblemsKnown()) alarm = ['what', 'idle', 'unknown'];
@@ -128,6 +110,7 @@ function Header() {
   return html`<a class="skip" href="#main" onClick=${(e) => skipTo(e, 'main h1')}>Skip to the content</a>
     <a class="skip" href="#main" onClick=${(e) =>
       skipTo(e, 'main .acts :is(a,button,input,select), main .tools :is(a,button)')}>Skip to the actions</a>
+    <${ConnectionBanner} />
     <button type="button" class="b bare burger" aria-label="Menu" onClick=${() => toggleMenu()}><${Icon}
       name="menu" /></button>
     <a class="name" href="ui/">${cluster.icon ? html`<img src=${cluster.icon} alt="" height="22" />`
@@ -151,9 +134,7 @@ function Header() {
         onSubmit=${(e) => { e.preventDefault(); navigate(pagePath(['processes'],
           { q: e.target.elements[0].value })); }}><${Search} label="Find a process" value=""
           onInput=${() => {}} /></form>`}
-    ${readOnly && html`<span class="pill">read only</span>`}<span class="lamp" role="status"><${State} word=""
-      kind=${connectionStyles[state.connection]} as=${connectionStyles[state.connection][2]} />
-      ${state.connection === 'lost' && html` <${Since} t=${state.lastContact / 1000 + state.skew} />`}</span>
+    ${readOnly && html`<span class="pill">read only</span>`}<${ConnectionLamp} />
     <${Button} bare icon="search" label="Commands (Ctrl-K)" onClick=${togglePalette} />
     <${Button} bare icon=${settings.sound === 'on' ? 'loud' : 'mute'} label=${settings.sound === 'on' ? 'Mute the alarm'
       : 'Play a sound on failure'} onClick=${() => saveSetting('sound', settings.sound === 'on' ? 'off' : 'on')} />

@@ -4,12 +4,11 @@ import { findApp } from './store.js';
 import { get, post } from './router.js';
 import { isAdmin, isAnonymous } from './facts.js';
 import { showDialog } from './dialog.js';
+import { runAction } from './jobs.js';
 import { withNotice } from './notices.js';
 import { namespec } from './apps.js';
 
 /** @import { Deployment, Program } from './apps.js' */
-
-const success = 80; // This is Supervisor's status SUCCESS.
 
 const forceField = {
   name: 'force',
@@ -160,41 +159,9 @@ export function ScaleBackButton({ name, count }) {
   return html`<${Button} mutates icon="undo" name="scale-back" label="Scale back" onClick=${scaleBack} />`;
 }
 
-/**
- * restart restarts a program or an app, replica by replica.
- * @param {string} name @param {Program[]} programs @param {string} remark
- */
-async function restart(name, programs, remark) {
-  const isConfirmed = await showDialog({
-    title: `Restart ${name}?`,
-    say: [`The replicas restart in turn, and the first failure ends the restart. A program with one replica is
-      unavailable meanwhile. ${remark}`],
-    list: programs.flatMap((p) => p.replicas).map((r) => `${r.name} ${r.node ? `on ${r.node}` : 'has no node'}`),
-    danger: true,
-    verb: 'Restart',
-  });
-  if (!isConfirmed) return;
-  withNotice(`Restart ${name}`, async () => {
-    const { ok, events, error } = await post('ops/restart', [{ names: [name] }]);
-    const failures = events.filter((e) => e.status !== success).map((e) => `${e.name}: ${e.text}`);
-    const warnings = events.filter((e) => e.kind === 'warning').map((e) => e.text);
-    if (!ok || warnings.length > 0) throw new Error([...failures, ...warnings, error].filter(Boolean).join('\n'));
-    return `${plural(events.filter((e) => e.verb === 'start').length, 'replica')} restarted.`;
-  });
-}
-
-export const isAppService = (/** @type {Program} */ p) => p.isInApp && !p.job;
-
-/** @param {{ name: string, programs: Program[] }} props */
-export function RollingRestartButton({ name, programs }) {
-  const services = programs.filter(isAppService);
-  return services.length > 0 && !findApp(name)?.partial && html`<${Button} mutates icon="redo" name="restart-in-turn"
-    label="Restart" onClick=${() => restart(name, services, 'Jobs and stopped replicas are left alone.')} />`;
-}
-
 /** @param {{ p: Program }} props */
 export const ProgramButtons = ({ p }) => !p.job && !findApp(p.group)?.partial && html`
   ${!p.all && html`<${Button} mutates icon="scale" name="scale" label="Scale" onClick=${() => scale(p)} />`}
   <${Button} mutates icon="redo" name="restart-replicas" label="Restart"
-    onClick=${() => restart(namespec(p.group, p.name), [p], 'Stopped replicas start too.')}
+    onClick=${() => runAction({ action: 'restart', target: namespec(p.group, p.name) })}
     disabledBy=${p.replicas.length ? '' : 'It has no replicas'} />`;

@@ -37,6 +37,19 @@ const loadReleases = async () => (state.rollouts.size ? Promise.all([get('ops/re
 // deployedNames returns the names of all apps and releases. The roll-out that removes an app has no version.
 export const deployedNames = () => [...state.rollouts.values()].filter((r) => r.number > 0).map((r) => r.name);
 
+// programsOf returns the names and the counts of the programs with replicas in an application.
+export const programsOf = (/** @type {string} */ app) => [...state.counts].filter(([name]) => name.split(':')[0] === app);
+
+/**
+ * listApps returns all applications by name, including those without a process, whose programs are scaled to 0.
+ * @returns {Doc.Application[]}
+ */
+export function listApps() {
+  const empty = new Set([...state.counts.keys()].map((name) => name.split(':')[0]).filter((name) => !findApp(name)));
+  return [...state.apps, ...[...empty].map((name) => /** @type {Doc.Application} */ ({ name, processes: [] }))]
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
 /** @returns {{ deployments: Deployment[], error?: string }} */
 export function useDeployments() {
   useStore('rollouts', 'connection');

@@ -2,18 +2,17 @@
 import { useLayoutEffect, useRef, useState } from './vendor/standalone.module.js';
 import { html, Button, Empty, Table, NodeChoice, formatTime, useFetch } from './ui.js';
 import { get, navigate, currentRoute, pagePath, post, updateQuery } from './router.js';
-import { nick } from './store.js';
-import { copyAt, hasRules } from './facts.js';
+import { nick, state } from './store.js';
+import { copyAt, hasRules, subjectOf } from './facts.js';
 import { usePrograms } from './apps.js';
 import { Source, diffRows } from './diff.js';
-import { runAction } from './jobs.js';
+import { DisabledPrograms, runAction } from './jobs.js';
 
 export const Rules = ({ rules, of }) => html`<${Table} label=${`Rules of ${of}`} heads=${['Rule', 'Value', 'Source']}>
   ${rules.map((r) => html`<tr><th scope="row">${r.rule}</th><td>${String(r.value)}</td><td>${r.by}</td></tr>`)}<//>`;
 
 const call = (node, method, ...args) => post(`config/${method}`, { node, args });
-const errorSentence = (text) => (text === 'UNKNOWN_METHOD'
-  ? 'This node runs an earlier release, which does not show its files.' : text.replace(/^[A-Z_]+: /, ''));
+const errorSentence = (text) => text.replace(/^[A-Z_]+: /, '');
 const splitLines = (text) => (text ? text.replace(/\n$/, '').split('\n') : []);
 const nodePath = (id, program) => pagePath(['nodes', nick(id), 'config'], { program });
 
@@ -33,9 +32,13 @@ let lastApply = Promise.resolve();
 // whenApplied resolves as soon as the latest Apply of this tab has succeeded or failed.
 export const whenApplied = () => lastApply.catch(() => {});
 
+/** @type {Map<string, object>} drafts holds the changes whose text the user has edited, until Apply or Cancel. */
+const drafts = new Map();
+addEventListener('beforeunload', (e) => { if (drafts.size) e.preventDefault(); });
+
 // Editor guides the user through one change: { action, program, version, text }. It calls done with the program
-// name after Apply, and without arguments after Cancel.
-function Editor({ id, change, done }) {
+// name after Apply, and without arguments after Cancel. It passes each new text to edited.
+function Editor({ id, change, edited, done }) {
   const [text, setText] = useState(change.text || '');
   const [{ preview, error, busy },
     set] = useState(/** @type {{ preview?: any, error?: string, busy?: string }} */ ({}));
@@ -53,7 +56,7 @@ function Editor({ id, change, done }) {
     const page = location.pathname;
     lastApply = call(id, change.action, program, change.version, ...(writes ? [text] : []));
     await lastApply;
-    if (page === location.pathname) done(program, !preview.after);
+    done(page === location.pathname ? program : '', !preview.after);
   });
   useLayoutEffect(() => { if (!writes) check(); }, []);
   useLayoutEffect(() => { ref.current.querySelector(preview || !writes ? 'h2' : 'textarea').focus(); }, [preview]);
@@ -63,7 +66,7 @@ function Editor({ id, change, done }) {
     ${preview && html`<p class="acts"><code>${preview.file}</code></p><${Source} rows=${diffLines(preview)} />`}
     ${writes && !preview?.valid && html`<textarea aria-label="Section of the program" rows=${Math.min(30,
       splitLines(text).length + 4)} spellcheck=${false} autocapitalize="off" readonly=${!!busy}
-      value=${text} onInput=${(e) => setText(e.target.value)} />`}
+      value=${text} onInput=${(e) => { setText(e.target.value); edited(e.target.value); }} />`}
     <div role="status">${error && html`<p class="note bad">${error}</p>`}
       ${preview && html`<h2>Check</h2>
         ${preview.findings.map((f) => html`<p class="note ${{ error: 'bad', warning: 'warn' }[f.level]
@@ -82,11 +85,17 @@ function Editor({ id, change, done }) {
 }
 
 // useEditor returns a counter that grows whenever the editor closes, the open editor, and a function that opens
-// an editor.
-function useEditor(id, after) {
-  const [{ n, change }, set] = useState({ n: 0, change: null });
-  const done = (program, removed) => { set({ n: n + 1, change: null }); if (program) after(program, removed); };
-  return /** @type {const} */ ([n, change && html`<${Editor} id=${id} change=${change} done=${done} />`,
+// an editor. If the user has left an edited text of the subject behind, the editor opens with that text.
+function useEditor(id, subject, after) {
+  const key = `${id} ${subject}`;
+  const [{ n, change }, set] = useState({ n: 0, change: drafts.get(key) });
+  const edited = (/** @type {string} */ text) => drafts.set(key, { ...change, text });
+  const done = (program, removed) => {
+    drafts.delete(key);
+    set({ n: n + 1, change: null });
+    if (program) after(program, removed);
+  };
+  return /** @type {const} */ ([n, change && html`<${Editor} id=${id} change=${change} edited=${edited} done=${done} />`,
     (c) => set({ n, change: c })]);
 }
 
@@ -99,7 +108,7 @@ const Undos = ({ list, open }) =>
 // Section shows the configuration section of a program. After a removal it goes to the node page, which offers
 // Undo.
 function Section({ id, program, changed = () => {} }) {
-  const [n, editor, open] = useEditor(id, (_, removed) => (removed ? navigate(nodePath(id)) : changed()));
+  const [n, editor, open] = useEditor(id, program, (_, removed) => (removed ? navigate(nodePath(id)) : changed()));
   // Pin the node in the URL while the editor is open. Otherwise the page would follow a process that moves.
   useLayoutEffect(() => {
     if (editor && currentRoute().page === 'processes') updateQuery({ node: nick(id) });
@@ -132,9 +141,10 @@ export function Config({ p, id }) {
   const [n, count] = useState(0);
   const { value, error } = useFetch(() => get('config', { node: id, process: p.name }), [id, p.name, n]);
   const off = copyAt(p, id)?.disabled;
-  return html`<div class="acts"><${NodeChoice} p=${p} id=${id} /><${Button} mutates label=${off ? 'Enable the program'
-    : 'Disable the program'} danger=${!off} onClick=${() =>
-      runAction({ action: off ? 'enable' : 'disable', target: p.program, node: id })} /></div>
+  return html`<div class="acts"><${NodeChoice} p=${p} id=${id} />${state.cluster.clustered && html`<${Button} mutates
+      label=${`${off ? 'Enable' : 'Disable'} the program on ${nick(id)}`} danger=${!off}
+      onClick=${() => runAction({ action: off ? 'enable' : 'disable', target: p.target, node: id })} />`}</div>
+    <${DisabledPrograms} where=${(other) => other.name === subjectOf(p) && other.node !== id} />
     ${value?.notes.map((note) => html`<p class="note">${note}</p>`)}
     <${p.replica ? ReplicaSection : Section} key=${`${id} ${p.program}`} id=${id} group=${p.name.split(':')[0]}
       program=${p.program} changed=${() => count(n + 1)} />
@@ -146,7 +156,7 @@ export function Config({ p, id }) {
 }
 
 function Files({ id }) {
-  const [n, editor, open] = useEditor(id, (program, removed) => removed || navigate(nodePath(id, program)));
+  const [n, editor, open] = useEditor(id, '', (program, removed) => removed || navigate(nodePath(id, program)));
   const { value, error } = useFetch(() => call(id, 'files'), [n]);
   if (error || !value) return html`<${Empty}>${error ? errorSentence(error) : 'Loading…'}<//>`;
   return editor || html`<${Undos} list=${value.undo} open=${open} />

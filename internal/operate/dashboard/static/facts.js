@@ -1,5 +1,5 @@
 // This module interprets states and decides which actions they allow. It neither draws nor sends requests.
-import { state, findNode, nick, findApp, now } from './store.js';
+import { state, findNode, nick, findApp, isStale, now } from './store.js';
 
 // Each state has an icon as well as a colour, so that colour is never the only cue.
 const stateStyles = {
@@ -15,8 +15,10 @@ const stateStyles = {
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],
+  PAUSED: ['pause', 'warn'],
   SCHEDULED: ['clock', 'good'], BLOCKED: ['alert', 'warn'], back: ['undo', 'warn'], degraded: ['alert', 'warn'],
   ok: ['dot', 'good'], down: ['cross', 'bad'], deploying: ['half', 'busy'],
+  starting: ['half', 'busy'], restarting: ['half', 'busy'],
   info: ['dot', 'idle'], good: ['check', 'good'], warn: ['alert', 'warn'], bad: ['cross', 'bad'],
 };
 export const stateStyle = (word) => stateStyles[word] || ['half', 'busy'];
@@ -29,11 +31,12 @@ export const meanings = {
   FLAPPING: 'The daemon has restarted it three times within ten minutes',
   UNHEALTHY: 'It is up and fails its alive_check',
   SCHEDULED: 'It is a job that waits for its next run',
+  PAUSED: 'It is a job that begins no run until a user resumes it',
   BLOCKED: 'It is an exclusive job, and cannot run without a majority',
 };
 
 export const processStates = ['FATAL', 'UNKNOWN', 'FLAPPING', 'UNHEALTHY', 'BACKOFF', 'STARTING', 'STOPPING', 'RUNNING',
-  'BLOCKED', 'SCHEDULED', 'EXITED', 'STOPPED'];
+  'BLOCKED', 'PAUSED', 'SCHEDULED', 'EXITED', 'STOPPED'];
 export const strategies = {
   CONFIG: 'the first node of the rules that has capacity', LESS_LOADED: 'the node with the lowest load',
   MOST_LOADED: 'the node with the highest load that has capacity', LOCAL: 'the node that serves this page',
@@ -55,12 +58,24 @@ export const mainCopy = (p) => copyAt(p, p.where) || p.at.find((c) => isUp(c.sta
 export const isJob = (/** @type {Doc.Process} */ p) => p.at.some((c) => c.job);
 export const appOf = (p) => findApp(p.name.split(':')[0]);
 
+/**
+ * narrowToCopy returns a process as if it had only one of its copies. The field `only` names that copy's node.
+ * @type {(p: Doc.Process, copy: Doc.Copy) => Doc.Process & { only: string }}
+ */
+export function narrowToCopy(p, copy) {
+  const id = copy.node;
+  const failure = isFailedCopy(copy) ? [copy.error, copy.how].filter(Boolean).join('; ') : '';
+  const why = p.where === id ? p.why : failure;
+  const on = p.on.filter((x) => x === id);
+  return { ...p, only: id, on, where: id, at: [copy], state: copy.state, real: copy.state, why };
+}
+
 // The following functions only select from the daemon's list of problems.
 export const failures = () => state.problems.items.filter((w) => w.failure);
 export const problemsOf = (/** @type {string} */ name) => state.problemsByName.get(name) || [];
 export const problemsOfApp = (/** @type {string} */ name) => state.problems.items.filter((w) => w.app === name);
 export const activeProblems = (/** @type {Doc.Process} */ p) => problemsOf(p.name).filter((w) => w.failure);
-export const areProblemsKnown = () => state.problems.known && !state.problems.unknown.length && state.connection !== 'lost';
+export const areProblemsKnown = () => state.problems.known && !state.problems.unknown.length && !isStale();
 
 /** @type {(c: Doc.Copy) => boolean} */
 export const isFailedCopy = (c) => c.state === 'FATAL' || c.state === 'UNKNOWN' || (c.state === 'EXITED' && !c.expected);
@@ -91,11 +106,13 @@ export const isIdleJob = (p) => ['STOPPED', 'EXITED'].includes(p.state) && p.at.
 // isIdleCopy is like isIdleJob, for one node.
 /** @type {(c: Doc.Copy) => boolean} */
 export const isIdleCopy = (c) => ['STOPPED', 'EXITED'].includes(c.state) && c.next_run > 0 && !isFailedCopy(c);
+// isPaused reports whether a job, or its copy on one node, is paused and has no run left.
+export const isPaused = (/** @type {Doc.Process | Doc.Copy} */ x) => x.paused && !isUp(x.state) && x.state !== 'STOPPING';
 // isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
 export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
 
-// healthOf returns the health of an application: ok, degraded, down, stopped, deploying or unknown. It returns
-// undefined if the user may access only a part of the application.
+// healthOf returns the health of an application: ok, degraded, down, stopped, starting, restarting, deploying or
+// unknown. It returns undefined if the user may access only a part of the application.
 export const healthOf = (/** @type {string} */ name) => state.health.get(name);
 
 // describeImpact returns the impact of a problem. If the impact is a count of replicas, it uses the latest count, so
@@ -106,42 +123,31 @@ export function describeImpact(w) {
   return count ? `${count.serving} of ${count.desired} replicas serve` : w.impact;
 }
 
-// isStartingNormally reports whether an application lacks only processes that are starting or wait for their turn,
-// and nothing has failed.
-/** @param {Doc.Application} a */
-export function isStartingNormally(a) {
-  const awaited = a.processes.filter((p) => p.awaited);
-  const isOnItsWay = (/** @type {Doc.Process} */ p) => !p.crashed && !p.at.some((c) => c.state === 'BACKOFF')
-    && (p.state === 'STARTING' || (p.pending && p.state !== 'FATAL'));
-  return awaited.length > 0 && awaited.every(isOnItsWay) && !a.processes.some(isUnhealthy)
-    && !problemsOfApp(a.name).some((w) => w.failure);
-}
-
-// describeOperationalStatus returns the failure that the rules define for an application, or "" if it has none.
+// describeOperationalStatus returns the failure that the rules define for an application, or "" if it has none. The
+// rules also count a required process that waits for its turn, which is no failure here.
 export const describeOperationalStatus = (/** @type {Doc.Application} */ a) =>
-  (a.verdict ? `${a.major ? 'Major' : 'Minor'} failure: ${a.verdict}` : '');
+  (a.verdict && !['starting', 'restarting'].includes(healthOf(a.name))
+    ? `${a.major ? 'Major' : 'Minor'} failure: ${a.verdict}` : '');
 
 // copyDisplayState and displayState return the state to show. FLAPPING and UNHEALTHY take precedence over
 // RUNNING.
 /** @type {(c: Doc.Copy) => string} */
-export const copyDisplayState = (c) => (c.flapping_until > now() ? 'FLAPPING' : c.unhealthy ? 'UNHEALTHY' : c.state);
+export const copyDisplayState = (c) => (c.flapping_until > now() && 'FLAPPING') || (c.unhealthy && 'UNHEALTHY')
+  || (isPaused(c) && 'PAUSED') || c.state;
 /** @type {(p: Doc.Process) => string} */
 export const displayState = (p) => (isFlapping(p) && 'FLAPPING') || (isUnhealthy(p) && 'UNHEALTHY')
-  || (isBlockedJob(p) && 'BLOCKED') || (isIdleJob(p) ? 'SCHEDULED' : p.state);
+  || (isPaused(p) && 'PAUSED') || (isBlockedJob(p) && 'BLOCKED') || (isIdleJob(p) ? 'SCHEDULED' : p.state);
 // copyStyle and processStyle return the icon and colour of FATAL for an unexpected exit, and otherwise null.
 /** @type {(c: Doc.Copy) => string[] | null} */
 export const copyStyle = (c) => (c?.state === 'EXITED' && !c.expected ? stateStyles.FATAL : null);
 /** @type {(p: Doc.Process) => string[] | null} */
 export const processStyle = (p) => (p.state === 'EXITED' && isFailed(p) ? stateStyles.FATAL : null);
 
-// isMissing reports whether a process is down although the rules start it with its application.
-/**
- * @param {Doc.Process} p
- * @param {Doc.Application} a
- */
-export function isMissing(p, a) {
-  return a.managed && p.start > 0 && (p.state === 'STOPPED' || p.state === 'UNKNOWN' || isFailed(p));
-}
+// isMissing reports whether a process is down although it should run.
+export const isMissing = (/** @type {Doc.Process} */ p) => !p.on.length && (p.awaited || isFailed(p));
+// isAtRest reports whether a process is down as it should be: it is stopped, has finished, or waits for its schedule.
+export const isAtRest = (/** @type {Doc.Process} */ p) => !isUp(p.state) && !p.awaited && !activeProblems(p).length
+  && !['FATAL', 'UNKNOWN'].includes(p.state);
 
 // plannedNode returns the node in whose column the cluster map shows a process that is down.
 /** @param {Doc.Process} p */
@@ -168,10 +174,7 @@ export const isLost = (n) => n.lost;
 export const isNodeDown = (/** @type {string} */ name) => !!findNode(name) && !isServing(findNode(name));
 /** @param {Doc.Node} n */
 export function nodeDisplayState(n) {
-  if (n.drained) {
-    return state.apps.some((a) => a.processes.some((p) => (a.managed || p.replica) && p.on.includes(n.id)))
-      ? 'DRAINING' : 'DRAINED';
-  }
+  if (n.drained) return n.draining.length ? 'DRAINING' : 'DRAINED';
   return isLost(n) && n.state === 'STOPPED' ? 'LOST' : n.state;
 }
 
@@ -203,7 +206,6 @@ export function hostLoad(n) {
 
 export function countStates() {
   const c = {
-    up: 0,
     all: 0,
     failed: 0,
     flapping: 0,
@@ -213,9 +215,7 @@ export function countStates() {
     lost: state.nodes.filter(isLost).length,
   };
   for (const p of state.processes.values()) {
-    const copies = countCopies(p);
-    c.all += copies.all;
-    c.up += copies.up;
+    c.all += countCopies(p).all;
     if (isFailed(p)) c.failed++;
     if (isUnhealthy(p)) c.unhealthy++;
     if (isFlapping(p)) c.flapping++;
@@ -246,6 +246,13 @@ export function startBlocker() {
   return s === 'CONCILIATION' ? 'There are conflicts to resolve first' : `Supvisors is in ${s}`;
 }
 
+// actionsOf returns the actions of the main buttons of a process.
+/** @type {(p: Doc.Process) => string[]} */
+export const actionsOf = (p) => (p.scheduled ? ['run', 'pause', 'resume'] : ['start', 'stop', 'restart']);
+
+// isActive reports whether a stop would change a copy, because it is up or has an active schedule.
+export const isActive = (/** @type {Doc.Copy} */ c) => isUp(c.state) || c.next_run > 0;
+
 // disabledReason returns the reason why an action on a process is unavailable, or "" if it is available. With a
 // node id, it looks only at the copy on that node.
 /**
@@ -257,8 +264,13 @@ export function disabledReason(action, p, id = '') {
   const s = id ? copy?.state : p.state;
   if (id && !copy) return `Not configured on ${nick(id)}`;
   if (id && !isServing(findNode(id))) return `${nick(id)} is down`;
+  const copies = id ? [copy] : p.at;
   switch (action) {
-    case 'start':
+    case 'pause':
+      return copies.some(isActive) ? '' : 'Its schedule is not active';
+    case 'resume':
+      return copies.some((c) => c.paused) ? '' : 'It is not paused';
+    case 'start': case 'run':
       if (isUp(s)) return `It is ${s} already`;
       if (s === 'STOPPING') return 'It is being stopped';
       if (id ? copy.disabled : p.at.length > 0 && p.at.every((c) => c.disabled)) return 'The program is disabled';
@@ -275,23 +287,13 @@ export function disabledReason(action, p, id = '') {
   }
 }
 
-// startedWithApp returns the processes that start with their application: replicas and those with a start_sequence,
-// or all of them if none has one.
-/** @param {Doc.Application} a */
-function startedWithApp(a) {
-  const hasSequence = a.managed && a.processes.some((p) => p.start > 0);
-  return a.processes.filter((p) => !hasSequence || p.start > 0 || p.replica);
-}
-
 /**
  * @param {string} action
  * @param {Doc.Application} a
  */
 export function appDisabledReason(action, a) {
-  if (action === 'start_application') {
-    return startedWithApp(a).every((p) => isUp(p.state)) ? 'Its start sequence is already complete' : startBlocker();
-  }
-  if (action === 'stop_application' && a.processes.some((p) => p.pending)) return '';
+  if (action === 'start_application') return a.can_start ? startBlocker() : 'It is fully started';
+  if (action === 'stop_application' && a.processes.some((p) => p.pending || p.at.some(isActive))) return '';
   if (!a.processes.some((p) => isUp(p.state))) return 'No process is running';
   return action === 'stop_application' ? '' : startBlocker();
 }

@@ -24,6 +24,7 @@ class FileLog {
   newer = false;
   error = '';
   isBroken = false; // If true, the log cannot be followed, or has no file yet.
+  isShared = false; // If true, other processes write to the file too.
   // from and to are the bounds of the range, as { file, at }. to also has the time at which it was read.
   from = null;
   to = null;
@@ -52,7 +53,7 @@ class FileLog {
     try {
       const c = await this.read();
       if (c.file && !(resumes && this.to)) this.replace([c]);
-      Object.assign(this, { isBroken: !c.file, error: '' });
+      Object.assign(this, { isBroken: !c.file, isShared: Boolean(c.shared), error: '' });
     } catch (e) { this.fail(e.message); }
     this.ready = true;
     syncSubscriptions();

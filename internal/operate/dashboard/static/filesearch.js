@@ -1,6 +1,7 @@
 // This module searches a single log. The node reads the log backwards from its end and streams the matches.
 import { apiURL } from './router.js';
 import { readLines } from './ndjson.js';
+import { nodePattern } from './pane.js';
 
 // A node ends each request after a few seconds or a few hundred lines. The search pauses for the user after
 // this many requests or matches.
@@ -23,8 +24,10 @@ export class FileSearch {
   rangeNote = 'The range uses the timestamps of the lines.';
   aborter = new AbortController();
 
-  constructor(source, { find, regex, since, until }, onChange) {
-    this.query = { ...source, text: find, regex, since: seconds(since), until: seconds(until) };
+  constructor(source, search, onChange) {
+    const { find, regex, matchcase, since, until } = search;
+    const terms = matchcase ? { text: nodePattern(search), regex: '1' } : { text: find, regex };
+    this.query = { ...source, ...terms, since: seconds(since), until: seconds(until) };
     this.onChange = onChange;
   }
 

@@ -11,8 +11,7 @@ const totalMemory = new Map();
 export const megabytesOf = (id, share) => (share == null || !totalMemory.get(id) ? null
   : (share * totalMemory.get(id)) / 100);
 
-// formatMemory falls back to a percentage for nodes of earlier releases, which do not report their total
-// memory.
+// formatMemory falls back to a percentage for a node that has not measured its total memory yet.
 export const formatMemory = (id, share) => (totalMemory.get(id) === 0 ? percent(share)
   : megabytes(megabytesOf(id, share)));
 

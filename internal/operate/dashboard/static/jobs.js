@@ -3,7 +3,8 @@
 import { html } from './vendor/standalone.module.js';
 import { state, addJob, nick, findNode, findProcess, notify } from './store.js';
 import { post } from './router.js';
-import { startBlocker, conciliations, readOnly, strategies, disabledReason, appDisabledReason } from './facts.js';
+import { actionsOf, startBlocker, conciliations, isAdmin, readOnly, strategies, disabledReason,
+  appDisabledReason } from './facts.js';
 import { describeClear, describeOutcomes, failureWarnings, onNode, summarizeOutcomes } from './forecast.js';
 import { showDialog } from './dialog.js';
 import { Message, addNotice } from './notices.js';
@@ -11,7 +12,7 @@ import { Button, Icon, plural, processPath } from './ui.js';
 
 const verbs = {
   start: 'Start', stop: 'Stop', restart: 'Restart', signal: 'Signal', clear: 'Clear the logs of', enable: 'Enable',
-  disable: 'Disable',
+  disable: 'Disable', run: 'Run', pause: 'Pause', resume: 'Resume',
   start_application: 'Start application', stop_application: 'Stop application',
   restart_application: 'Restart application',
   start_group: 'Start group', stop_group: 'Stop group', restart_group: 'Restart group',
@@ -35,21 +36,22 @@ function requestTitle(r) {
 // For these actions, the user must type the name of the node or cluster to confirm.
 const needsTypedName = new Set(['drain', 'restart_node', 'shutdown_node', 'restart_cluster', 'shutdown_cluster']);
 const effects = {
-  disable: 'The program is not started again until a user enables it.',
+  disable: `The program is not started again on this node until a user enables it. Other nodes can still run it, and take
+    over its replicas.`,
   drain: 'The cluster moves the managed processes to other nodes. It starts nothing on this node until a user undrains it.',
   undrain: 'The cluster starts processes on this node again. Processes that have moved stay where they are.',
 };
 // These actions need no confirmation.
 const needsNoConfirmation = new Set(['enable', 'signal', 'end_sync']);
 
-// runAction submits the requests. It first asks for confirmation if several processes are affected, if
-// something stops or is lost, or if a process would stay down.
+// runAction submits the requests. It first asks for confirmation if the daemon has a note about them, if several
+// processes are affected, if something stops or is lost, or if a process would stay down.
 export async function runAction(...requests) {
   requests = requests.map((r) => ({ target: '', node: '', strategy: '', args: '', signal: '', ...r }));
   const [first] = requests;
   if (!first) return;
   const one = requests.length === 1;
-  if (one && (needsNoConfirmation.has(first.action) || (first.action === 'start' && !first.node))) {
+  if (one && needsNoConfirmation.has(first.action)) {
     send(requests);
     return;
   }
@@ -59,11 +61,13 @@ export async function runAction(...requests) {
   const word = needsTypedName.has(first.action) && ((first.node && nick(first.node)) || state.cluster.name
     || 'cluster');
   const wipes = first.action === 'clear';
-  if (word || wipes || effects[first.action] || !one || forecast.stops.length || list.length > 1
-    || forecast.leaves.length || forecast.starts.some((p) => p.why)) {
+  const isPlainStart = one && first.action === 'start' && !first.node; // If it cannot start, its result says why.
+  const hasSideEffects = forecast.stops.length || list.length > 1 || forecast.leaves.length
+    || forecast.starts.some((p) => p.why);
+  if (word || wipes || effects[first.action] || !one || forecast.notes.length || (hasSideEffects && !isPlainStart)) {
     const name = one ? requestTitle(first)
       : `${verbs[first.action]} ${plural(requests.length, 'process', 'processes')}`;
-    const paragraphs = failureWarnings(forecast.stops);
+    const paragraphs = [...forecast.notes, ...failureWarnings(forecast.stops)];
     if (first.action === 'conciliate') paragraphs.unshift(`${first.strategy}: ${conciliations[first.strategy]}.`);
     if (first.action.endsWith('_node') && first.node === state.cluster.self) {
       paragraphs.push('This node serves this page.');
@@ -95,19 +99,33 @@ function showFailure(requests, reason) {
   for (const r of requests) toast.errors.set(r, reason);
 }
 
-async function send(requests, starts = requests.filter((r) => r.action === 'start')
-  .map((r) => ({ process: r.target }))) {
+async function send(requests, starts) {
   const toast = addToast(requests, starts);
-  for (const r of requests) {
-    try {
-      const job = await post('jobs', r);
-      toast.ids.set(r, job.id);
+  try {
+    /** @type {Doc.Job[]} */
+    const jobs = await post('batch', requests);
+    jobs.forEach((job, i) => {
+      toast.ids.set(requests[i], job.id);
       if (!state.jobs.has(job.id)) addJob(job); // Events about the job may have arrived before the response.
-    } catch (e) {
-      toast.errors.set(r, e.message);
-    }
-    notify('jobs');
+    });
+  } catch (e) {
+    for (const r of requests) toast.errors.set(r, e.message);
   }
+  notify('jobs');
+}
+
+/**
+ * CancelButton offers the action with which the daemon cancels a running job. A stop applies to those of starts that
+ * are still starting.
+ * @param {{ job: Doc.Job, starts: Doc.Place[] }} props
+ */
+function CancelButton({ job: { cancel: action, node }, starts }) {
+  const requests = action !== 'stop' ? [{ action, target: '', node }]
+    : starts.filter((s) => ['STARTING', 'BACKOFF'].includes(findProcess(s.process)?.state))
+      .map((s) => ({ action, target: s.process, node }));
+  if (!action || !requests.length) return null;
+  const subject = requests.length > 1 ? plural(requests.length, 'process', 'processes') : requests[0].target || nick(node);
+  return html`<${Button} mutates name="cancel" label=${`Cancel: ${action} ${subject}`} onClick=${() => runAction(...requests)} />`;
 }
 
 function result(t, r) {
@@ -119,9 +137,6 @@ function describeToast(t) {
   const results = t.requests.map((r) => result(t, r));
   const bad = results.filter((r) => r.state === 'failed');
   const open = results.filter((r) => r.state === 'running' || r.state === 'asked');
-  // The toast offers to stop the processes that are still starting.
-  const starts = open.length ? t.starts.filter((s) => ['STARTING', 'BACKOFF'].includes(findProcess(s.process)?.state))
-    .map((s) => ({ action: 'stop', target: s.process })) : [];
   const all = open.length ? (results.length > 1 || open[0].state === 'running' ? 'running' : 'asked')
     : bad.length ? 'failed' : 'done';
   const one = results.length === 1;
@@ -130,8 +145,7 @@ function describeToast(t) {
   const body = html`${one ? html`<${Outcome} job=${results[0]} />`
       : bad.slice(0, 5).map((r) => html`<p><b>${r.target}</b></p><${Outcome} job=${r} />`)}
     ${bad.length > 5 && !one && html`<p>and ${bad.length - 5} more</p>`}
-    ${starts.length > 0 && html`<${Button} mutates label=${`Cancel: stop ${starts.length > 1 ? plural(starts.length,
-      'process', 'processes') : starts[0].target}`} onClick=${() => runAction(...starts)} />`}`;
+    ${open.length > 0 && html`<${CancelButton} job=${open[0]} starts=${t.starts} />`}`;
   return { title: head, state: all, body };
 }
 
@@ -180,9 +194,8 @@ export async function promptStart(p, preset) {
       { name: 'args', label: 'Extra arguments', value: p.args, hint: 'Appended to the command of the program.' },
     ].filter(Boolean),
   });
-  if (got) send([{ action: 'start', target: p.name, signal: '', strategy: '', ...got }]);
+  if (got) runAction({ action: 'start', target: p.name, ...got });
 }
-
 
 // conflictsLink replaces a button that conflicts block with a link to the conflicts page.
 const conflictsLink = (label, icon, bare, name) => !readOnly && html`<a class=${bare ? 'b bare' : 'b'} data-do=${name}
@@ -192,9 +205,9 @@ const conflictsLink = (label, icon, bare, name) => !readOnly && html`<a class=${
 
 const isBlockedByConflicts = (reason) => reason && reason === startBlocker() && state.cluster.state === 'CONCILIATION';
 
-const buttonStyles = {
+export const buttonStyles = {
   start: ['Start', 'start'], stop: ['Stop', 'stop'], restart: ['Restart', 'redo'], signal: ['Signal', 'right'],
-  clear: ['Clear logs', 'square'],
+  clear: ['Clear logs', 'square'], run: ['Run now', 'start'], pause: ['Pause', 'pause'], resume: ['Resume', 'clock'],
 };
 
 // describePlacement returns a phrase that says where a process would start now, or why it would not start.
@@ -223,11 +236,11 @@ export function ActionButton({ action, p, id = '', bare, strategy = '', as }) {
     onClick=${run} hint=${hint} />`;
 }
 
-export const ActionButtons = ({ p, id, actions = ['start', 'stop', 'restart'], ...rest }) => actions.map((action) =>
+export const ActionButtons = ({ p, id, actions = actionsOf(p), ...rest }) => actions.map((action) =>
   html`<${ActionButton} key=${action} action=${action} p=${p} id=${id} ...${rest} />`);
 
-export function AppButtons({ a, strategy = '', bare, omitsRestart = false }) {
-  return !a.partial && (omitsRestart ? ['start', 'stop'] : ['start', 'stop', 'restart']).map((k) => {
+export function AppButtons({ a, strategy = '', bare }) {
+  return !a.partial && ['start', 'stop', 'restart'].map((k) => {
     const action = `${k}_application`;
     const [word, icon] = buttonStyles[k];
     const label = bare ? `${word} application ${a.name}` : word;
@@ -237,3 +250,16 @@ export function AppButtons({ a, strategy = '', bare, omitsRestart = false }) {
       onClick=${() => runAction({ action, target: a.name, strategy: k === 'stop' ? '' : strategy })} />`;
   });
 }
+
+/** UndrainButton appears only for a drained node, and only for an admin. @param {{ n: Doc.Node }} props */
+export const UndrainButton = ({ n }) => n?.drained && isAdmin && html`<${Button} mutates icon="undo" name="undrain"
+  label="Undrain" onClick=${() => runAction({ action: 'undrain', node: n.id })} />`;
+
+/**
+ * DisabledPrograms lists the disabled programs that pass a filter, each with the button that enables it.
+ * @param {{ where: (p: Doc.DisabledProgram) => boolean }} props
+ */
+export const DisabledPrograms = ({ where }) => state.cluster.disabled.filter(where).map((p) =>
+  html`<p class="note acts" key=${`${p.name} ${p.node}`}><span><b>${p.name}</b> is disabled on ${nick(p.node)}.</span>
+    <${Button} mutates name="enable" label="Enable"
+      onClick=${() => runAction({ action: 'enable', target: p.target, node: p.node })} /></p>`);

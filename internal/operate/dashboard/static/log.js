@@ -1,5 +1,5 @@
 // This module selects the logs that the pages of a process and of a node show.
-import { useRef } from './vendor/standalone.module.js';
+import { useMemo, useRef, useState } from './vendor/standalone.module.js';
 import { html, Choice, Empty, NodeChoice, useFetch } from './ui.js';
 import { apiURL, get, joinNames, pagePath, updateQuery } from './router.js';
 import { nick, findNode, state } from './store.js';
@@ -19,8 +19,11 @@ export function DaemonLog({ node, query }) {
 }
 
 // ProcessLog shows stdout by default. Once the process has failed, it shows both channels, because the cause is
-// usually on stderr. The user's choice of channel takes precedence.
+// usually on stderr. The user's choice of channel takes precedence. Of a file that other processes write to as
+// well, it shows only the lines that may be from this process.
 export function ProcessLog({ p, c, query }) {
+  const [sharedFile, setSharedFile] = useState('');
+  const prefix = useMemo(() => (l) => l.name && l.name !== p.name && html`<span class="by">${l.name} </span>`, [p.name]);
   const hasFailed = useRef(false);
   hasFailed.current ||= isFailed(p) || isFlapping(p) || p.state === 'BACKOFF';
   const has = ['stdout', 'stderr'].filter((k) => c[k]);
@@ -39,9 +42,12 @@ export function ProcessLog({ p, c, query }) {
   const wanted = query.channel || (hasFailed.current ? 'both' : '');
   const channels = has.includes(wanted) ? [wanted] : wanted === 'both' ? has : has.slice(0, 1);
   const files = channels.map((channel) => ({ node: c.node, process: p.name, channel }));
-  const reader = files.length === 1 ? { useLog: useFileLog, source: files[0] }
-    : { useLog: useMergedLog, source: { names, nodes: state.cluster.clustered ? nick(c.node) : 'all' } };
-  return html`<${LogViewer} key=${[p.name, c.node, ...channels].join()} ...${reader} query=${query}
+  const key = [p.name, c.node, ...channels].join();
+  const nodes = state.cluster.clustered ? nick(c.node) : 'all';
+  const reader = files.length === 1 && sharedFile !== key
+    ? { useLog: useFileLog, source: files[0], onShared: () => setSharedFile(key) }
+    : { useLog: useMergedLog, source: { names, nodes, ...Object.fromEntries(channels.map((k) => [k, true])) } };
+  return html`<${LogViewer} key=${`${key} ${sharedFile === key}`} ...${reader} query=${query} prefix=${prefix}
     starts=${{ name: p.name, node: c.node }} more=${[...files.map(download), allNodes]}>${where}
     <${Choice} label="Channel" value=${channels.length > 1 ? 'both' : channels[0]} options=${[...has.map((k) => [k]),
       ...(has.length > 1 ? [['both', 'both']] : [])]} onChange=${(v) => updateQuery({ channel: v })} /><//>`;

@@ -5,6 +5,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from './vendor/standalone.
 import { html, Button, Toggle, formatTime } from './ui.js';
 import { updateQuery } from './router.js';
 import { Controls, QueryToggle, Lines, Pane, NoStreamWarning, searchPattern, useScroll } from './pane.js';
+import { stripAnsi } from './ansi.js';
 import { useStartMarks } from './logmarks.js';
 
 /**
@@ -16,31 +17,33 @@ import { useStartMarks } from './logmarks.js';
  *   loadOlder: () => Promise<void>, loadNewer?: () => Promise<void> }} Range
  *
  * In a Search, acceptsNew reports whether a line that has just been written is a match.
- * @typedef {{ find: string, regex: string, since: string, until: string, acceptsNew: (l: Line) => boolean }} Search
+ * @typedef {import('./pane.js').Terms & { since: string, until: string, acceptsNew: (l: Line) => boolean }} Search
  *
  * A LogReader is a hook that returns a log, its matches if there is a search, and what could not be read.
  * @typedef {(source: any, search: Search | null, scroll: any, showsMatches: boolean) => {
- *   log: Range & { loadAround: (l: any) => Promise<void> },
+ *   log: Range & { loadAround: (l: any) => Promise<void>, isShared?: boolean },
  *   matches: Range & { rangeNote: string, searchedSince?: number } | null, gaps?: string[] }} LogReader
  */
 
 /**
  * LogViewer shows what useLog reads from source. Callers must change its key when useLog changes. starts selects the
  * processes whose starts are marked. If filters is set, a search hides the other lines by default. prefix draws the
- * origin of a line. children go into the toolbar, and more into its menu.
+ * origin of a line. children go into the toolbar, and more into its menu. onShared is called if the log is a file to
+ * which several processes write.
  * @param {{ useLog: LogReader } & Record<string, any>} props
  */
-export function LogViewer({ useLog, source, query, starts, filters, prefix, more, children }) {
-  const { find = '', regex, json, nowrap, since, until } = query;
+export function LogViewer({ useLog, source, query, starts, filters, prefix, more, onShared, children }) {
+  const { find = '', regex, matchcase, json, nowrap, since, until } = query;
   const scroll = useScroll();
-  const test = useMemo(() => searchPattern(find, regex), [find, regex]);
-  const acceptsNew = (l) => !until && (!find || (test && l.text.search(test) >= 0));
-  const search = useMemo(() => (find || since || until ? { find, regex, since, until, acceptsNew } : null),
-    [find, regex, since, until]);
+  const test = useMemo(() => searchPattern(query), [find, regex, matchcase]);
+  const acceptsNew = (l) => !until && (!find || (test && [l.text, stripAnsi(l.text)].some((t) => t.search(test) >= 0)));
+  const search = useMemo(() => (find || since || until ? { find, regex, matchcase, since, until, acceptsNew } : null),
+    [find, regex, matchcase, since, until]);
   const showsMatches = Boolean(search && (query.only ? query.only !== '0' : filters));
   const showOnlyMatches = (on) => updateQuery({ only: on ? '1' : filters && '0' });
   const { log, matches, gaps = [] } = useLog(source, search, scroll, showsMatches);
   const shown = showsMatches ? matches : log;
+  useLayoutEffect(() => { if (log.isShared) onShared(); }, [log.isShared]);
   scroll.isBehind = () => shown.newer;
   scroll.reload = () => shown.load();
 
@@ -73,6 +76,8 @@ export function LogViewer({ useLog, source, query, starts, filters, prefix, more
 
   const error = browseError || matches?.error || shown.error;
   const lines = useStartMarks(shown.lines, starts);
+  const noMatch = matches?.ready && !hits.length && !error && describeNoMatch(matches, gaps);
+  const emptyText = showsMatches ? noMatch : !error && !gaps.length && 'Nothing has been written yet.';
   const loadButton = (label, load) => html`<${Button} label=${label} onClick=${() => browse(load)} />`;
   return html`<section class="log" aria-label="Log">
     <${Controls} scroll=${scroll} query=${query} lines=${shown.lines} more=${more} onKeyDown=${onKeyDown}
@@ -80,15 +85,17 @@ export function LogViewer({ useLog, source, query, starts, filters, prefix, more
     ${matches && html`<div class="acts"><span class="n" role="status">${summary(matches, index)}</span>
       <${Button} label="Previous" onClick=${() => step(-1)} /><${Button} label="Next" onClick=${() => step(1)} />
       <${QueryToggle} query=${query} name="regex">Regex<//>
+      <${Toggle} on=${!matchcase} name="ignorecase" onClick=${() => updateQuery({ matchcase: matchcase ? '' : '1' })}>
+        Ignore case<//>
       <${Toggle} on=${showsMatches} onClick=${() => showOnlyMatches(!showsMatches)}>Only matches<//>
       ${matches.ready && matches.older && loadButton('Search further back', () => matches.loadOlder())}
+      ${noMatch && !showsMatches && html`<span class="warn">${noMatch}</span>`}
       ${(since || until) && html`<span class="muted">${matches.rangeNote}</span>`}</div>`}
     ${gaps.length > 0 && html`<p class="note warn">${gaps.join(' ')}</p>`}
     ${error && html`<p class="note bad">${error}</p>`}<${NoStreamWarning} />
     <${Pane} scroll=${scroll} kind=${`${nowrap ? 'nowrap' : ''} ${showsMatches ? 'found' : ''}`} onClick=${openMatch}>
       ${shown.ready && shown.older && loadButton('Load older lines', () => shown.loadOlder())}
-      ${shown.ready && !lines.length && !error && !gaps.length
-        && html`<p class="empty">${showsMatches ? 'No line matches.' : 'Nothing has been written yet.'}</p>`}
+      ${shown.ready && !lines.length && emptyText && html`<p class="empty">${emptyText}</p>`}
       <${Lines} lines=${lines} test=${test} json=${json} prefix=${prefix}
         now=${selected && lines.find((l) => l.id === selected)?.key} />
       ${shown.newer && loadButton('Load newer lines', () => shown.loadNewer())}<//></section>`;
@@ -109,6 +116,10 @@ function useEnterKey(step, hasMatches, redraw) {
     redraw();
   };
 }
+
+// describeNoMatch returns the sentence for a search that has ended without a match.
+const describeNoMatch = (/** @type {Range} */ { older }, /** @type {string[]} */ gaps) =>
+  (older || gaps.length ? 'No line matches in what was searched.' : 'No line matches.');
 
 // summary returns the number of matches and the progress of the search.
 function summary({ lines, ready, error, older, searchedSince = 0 }, index) {

@@ -1,9 +1,9 @@
 // This module draws the menu. The pages for every day come first, and those that are seldom needed last.
 import { html, Health, Icon, State } from './ui.js';
-import { state, useStore } from './store.js';
+import { announceSignOut, state, useStore } from './store.js';
 import { pagePath, useRoute } from './router.js';
 import { countStates, currentUser, hasRules, isAdmin, isLost, nodeDisplayState } from './facts.js';
-import { deployedNames } from './apps.js';
+import { deployedNames, listApps } from './apps.js';
 
 export const toggleMenu = (open) => document.documentElement.classList.toggle('menu', open);
 
@@ -29,7 +29,7 @@ export function Menu() {
     <ul>${link('', 'Overview', 'grid')}${link('processes', 'Processes', 'pulse', counts.all)}
       ${link('logs', 'Logs', 'log')}${link('history', 'History', 'clock')}</ul>
     <h2>Applications</h2>
-    <ul class="many">${[...new Set([...state.apps.map((a) => a.name), ...deployedNames()])].sort().map(app)}</ul>
+    <ul class="many">${[...new Set([...listApps().map((a) => a.name), ...deployedNames()])].sort().map(app)}</ul>
     <h2>Nodes</h2>
     <ul class="many">${state.nodes.map(node)}</ul>
     <h2>Inspect</h2>
@@ -41,5 +41,5 @@ export function Menu() {
       ${link('help', 'Help and settings', 'what')}</ul>
     ${currentUser.user && html`<ul class="account">
       <li class="me"><${Icon} name="user" /><span class="cut grow">${currentUser.user}: ${currentUser.may}</span></li>
-      <li><a href="ui/api/signout"><${Icon} name="right" />Sign out</a></li></ul>`}`;
+      <li><a href="ui/api/signout" onClick=${announceSignOut}><${Icon} name="right" />Sign out</a></li></ul>`}`;
 }

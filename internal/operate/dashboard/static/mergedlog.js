@@ -5,7 +5,7 @@ import { announceLogStream, findNode, useStore } from './store.js';
 import { root } from './router.js';
 import { isServing } from './facts.js';
 import { readLines } from './ndjson.js';
-import { drawDelay, escapeRegExp, maxLines, retryInterval, typingDelay } from './pane.js';
+import { drawDelay, maxLines, nodePattern, retryInterval, typingDelay } from './pane.js';
 
 const pageSize = 500; // One request fetches this many lines.
 
@@ -13,16 +13,13 @@ const pageSize = 500; // One request fetches this many lines.
 // earliestTime.
 const earliestTime = '1970-01-01T00:00:01Z', latestTime = '2200-01-01T00:00:00Z';
 
-// unreadNodeNotice is part of the notice about a node whose logs could not be read.
-const unreadNodeNotice = '(its logs cannot be read: ';
-
 const sleep = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
 const isoTime = (local) => local && new Date(local).toJSON();
 const logsURL = (query) => new URL(`ops/logs?${new URLSearchParams(Object.entries(query).filter(([, v]) => v))}`,
   root).href;
 
-const searchParams = ({ find, regex, since, until }) =>
-  ({ grep: find && `(?i)${regex ? find : escapeRegExp(find)}`, since: isoTime(since), until: isoTime(until) });
+const searchParams = (search) =>
+  ({ grep: nodePattern(search), since: isoTime(search.since), until: isoTime(search.until) });
 
 // downloadURL returns the address of all lines that a search selects, as text.
 export const downloadURL = (source, search) =>
@@ -72,10 +69,10 @@ class MergedLog {
       for (const json of range.follow ? batch.slice(-2 * maxLines) : batch) {
         const l = JSON.parse(json);
         setID(l);
-        if (l.name) this.notices = this.notices.filter((n) => n.node !== l.node || !n.text.includes(unreadNodeNotice));
+        if (l.name) this.notices = this.notices.filter((n) => n.node !== l.node || !n.unread);
         const text = l.name ? l.text : `${l.node} ${l.text}`;
         if (l.name || l.time) lines.push({ ...l, key: `l${++lastKey}`, channel: l.stream, mark: !l.name, text });
-        else if (!this.notices.some((n) => n.text === text)) this.notices.push({ node: l.node, text });
+        else if (!this.notices.some((n) => n.text === text)) this.notices.push({ node: l.node, text, unread: l.unread });
       }
       yield lines;
     }

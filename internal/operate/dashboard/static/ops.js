@@ -4,7 +4,7 @@ import { html, Button, AppLink, Empty, Failure, NodeLink, ProcessLink, State, me
   useFetch } from './ui.js';
 import { findApp, nick, findNode, findProcess, notify, state, useStore } from './store.js';
 import { get, joinNames, pagePath } from './router.js';
-import { stateStyle, displayState, healthOf } from './facts.js';
+import { stateStyle, displayState, healthOf, isServing } from './facts.js';
 import { stripAnsi } from './ansi.js';
 
 /**
@@ -28,6 +28,8 @@ export const UserLink = ({ user }) => html`<a href=${historyPath({ by: user })}>
 const Caller = ({ user, login }) => html`<span class="muted caller" title=${user}>by ${login
   ? html`<${UserLink} user=${login} />` : user}</span>`;
 
+const isFailure = (/** @type {Partial<Doc.Entry>} */ e) => e.kind === 'process' && ['bad', 'warn'].includes(e.level);
+
 // HistoryEntry shows one entry of the history.
 /** @param {{ e: Partial<Doc.Entry> }} props */
 export const HistoryEntry = ({ e }) => html`<li class="moment"><span class="n when">${formatTime(e.time)}</span>
@@ -35,18 +37,15 @@ export const HistoryEntry = ({ e }) => html`<li class="moment"><span class="n wh
     kind=${['bad', 'warn'].includes(e.level) && e.state !== 'BACKOFF' ? stateStyle(e.level) : null} />
   <span class="grow">${sanitize(e.text)}</span>
   <span class="links">${findProcess(e.process) ? html`<${ProcessLink} name=${e.process} />`
-    : findApp(e.app) && html`<${AppLink} name=${e.app} />`} ${findNode(e.node)
+    : html`${isFailure(e) && html`<${ProcessLink} name=${e.process} as="crash reports" />`} ${findApp(e.app)
+      && html`<${AppLink} name=${e.app} />`}`} ${findNode(e.node)
       && html`<${NodeLink} id=${e.node} />`} ${e.user && html`<${Caller} ...${e} />`}</span></li>`;
-
-// legacyEvent derives the event of a record that a node of an earlier release has sent. The text is a frozen copy.
-const legacyEvent = (r) => (r.state === 'EXITED' && r.text.includes('not expected') ? 'unexpected_exit' : 'other');
-const eventOf = (r) => r.event || legacyEvent(r);
 
 // Entries lists the history records that accompany an explanation or a crash report.
 const Entries = ({ list }) =>
   html`<ol class="moments">${list.map((r) => html`<${HistoryEntry} key=${`${r.node} ${r.id} ${r.time}`}
   e=${{ ...r, time: unixTime(r), process: r.name, login: r.user, level: r.kind === 'refused' ? 'warn'
-    : eventOf(r) === 'unexpected_exit' ? 'bad' : 'info' }} />`)}</ol>`;
+    : r.event === 'unexpected_exit' ? 'bad' : 'info' }} />`)}</ol>`;
 
 // WhyButton opens a dialog that explains a state. The button is hidden if the state is healthy.
 export const WhyButton = ({ name, word, colour = stateStyle(word)[1], full = false }) => colour !== 'good'
@@ -93,7 +92,7 @@ function Causes({ name }) {
 
 // useCrashes fetches the crash reports of a process.
 export const useCrashes = (p) => useFetch(() => get('ops/crashes', { names: joinNames([p.name]), nodes: 'all' }),
-  [p.name], p.at.map((c) => `${c.stopped} ${c.restarts}`).join());
+  [p.name], [p.at.map((c) => `${c.stopped} ${c.restarts}`), state.nodes.map(isServing)].join());
 
 // Crashes lists crash reports, of which only one can be expanded at a time.
 /** @param {{ list: Crash[] }} props */
@@ -105,4 +104,4 @@ export const Crashes = ({ list }) =>
       .filter(Boolean).join(', ')}</p>
     ${r.output.length > 0 && html`<pre class="tail" tabindex="0">${r.output.map(stripAnsi).map(sanitize)
       .join('\n')}</pre>`}${r.around.length > 0 && html`<${Entries} list=${r.around} />`}</details>`)
-  : html`<${Empty}>No crash is recorded.<//>`);
+  : html`<${Empty}>No crash is recorded${state.nodes.every(isServing) ? '' : ' on the nodes that are up'}.<//>`);

@@ -16,12 +16,20 @@ export const retryInterval = 1000;
 // maxLines is the number of lines kept while a log is followed. Twice as many are kept while it is paused.
 export const maxLines = 4000;
 
-export const escapeRegExp = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+const escapeRegExp = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
-// searchPattern returns the expression that highlights matches. It returns null if the query is empty or is not
-// a valid regular expression in JavaScript.
-export function searchPattern(q, regex) {
-  try { return q ? new RegExp(regex ? q : escapeRegExp(q), 'gi') : null; } catch { return null; }
+/** @typedef {{ find?: string, regex?: string, matchcase?: string }} Terms */
+
+const expressionOf = (/** @type {Terms} */ { find, regex }) => (regex ? find : escapeRegExp(find));
+
+// nodePattern returns the RE2 expression with which the nodes search, or '' if there is no text to find.
+export const nodePattern = (/** @type {Terms} */ terms) =>
+  (terms.find ? `(?${terms.matchcase ? '-i' : 'i'})${expressionOf(terms)}` : '');
+
+// searchPattern returns the expression that highlights matches. It returns null if there is no text to find, or if it
+// is not a valid regular expression in JavaScript.
+export function searchPattern(/** @type {Terms} */ terms) {
+  try { return terms.find ? new RegExp(expressionOf(terms), terms.matchcase ? 'g' : 'gi') : null; } catch { return null; }
 }
 
 const Line = ({ line, test, json, now, prefix }) => html`<div class=${`l ${line.channel}${now ? ' now' : ''}${line.mark
@@ -177,22 +185,52 @@ export function NoStreamWarning() {
 export const QueryToggle = ({ query, name, children }) =>
   html`<${Toggle} on=${query[name]} onClick=${() => updateQuery({ [name]: query[name] ? '' : '1' })}>${children}<//>`;
 
+const periods = [{ label: 'Last hour', hours: 1 }, { label: 'Last day', hours: 24 }];
+
+// localTimeAgo returns the value of a datetime-local field for a time some hours ago.
+function localTimeAgo(/** @type {number} */ hours) {
+  const then = new Date(Date.now() - hours * 3600e3);
+  return new Date(then.getTime() - then.getTimezoneOffset() * 60e3).toISOString().slice(0, 19);
+}
+
+// useMenu returns whether the toolbar's menu is open, and its setter. Escape and a click elsewhere close the menu.
+function useMenu() {
+  const [isOpen, setOpen] = useState(false);
+  useLayoutEffect(() => {
+    const listeners = new AbortController();
+    const options = { signal: listeners.signal, capture: true };
+    if (isOpen) {
+      document.addEventListener('keydown', (e) => e.key === 'Escape' && setOpen(false), options);
+      document.addEventListener('click', (e) => /** @type {Element} */ (e.target).closest('.more') || setOpen(false),
+        options);
+    }
+    return () => listeners.abort();
+  }, [isOpen]);
+  return { isOpen, setOpen };
+}
+
 // Controls is the toolbar above a pane. Its menu holds the rarely used controls and those passed in more.
 export function Controls({ scroll, query, lines, onFind, onKeyDown, onTime, more, children }) {
+  const { isOpen, setOpen } = useMenu();
+  const setRange = (range) => { updateQuery(range); onTime?.(); };
   const when = (name, label) => html`<label class="choice"><span>${label}</span><input type="datetime-local" step="1"
-    value=${query[name] || ''}
-    onChange=${(e) => { updateQuery({ [name]: e.target.value }); onTime?.(); }} /></label>`;
+    value=${query[name] || ''} onChange=${(e) => setRange({ [name]: e.target.value })} /></label>`;
+  const hasRange = Boolean(query.since || query.until);
   return html`<div class="acts controls">${children}
     <${Search} label="Find in the log" placeholder="Find" value=${query.find || ''} main onKeyDown=${onKeyDown}
       onInput=${(v) => { onFind?.(); updateQuery({ find: v }); }} />
     <${Toggle} on=${scroll.isFollowing} name="follow" onClick=${() => scroll.follow(!scroll.isFollowing)}>Follow<//>
-    <details class="more"><summary class="b">${query.since || query.until ? 'Time range' : 'More'}</summary>
-    <div class="acts">${when('since', 'From')}${when('until', 'To')}
+    <button type="button" class="b more" aria-expanded=${String(isOpen)} onClick=${() => setOpen(!isOpen)}>
+      ${hasRange ? 'Time range' : 'More'}</button></div>
+    <div class="acts more" hidden=${!isOpen}>${periods.map(({ label, hours }) => html`<${Button} label=${label}
+        onClick=${() => setRange({ since: localTimeAgo(hours), until: '' })} />`)}
+      ${when('since', 'From')}${when('until', 'To')}
+      ${hasRange && html`<${Button} label="Any time" onClick=${() => updateQuery({ since: '', until: '' })} />`}
       <${Toggle} on=${!query.nowrap} name="wrap" onClick=${() =>
         updateQuery({ nowrap: query.nowrap ? '' : '1' })}>Wrap<//><${QueryToggle} query=${query} name="json">JSON<//>
       <${Button} label="Copy" onClick=${() =>
         copyToClipboard(lines.map((l) => (l.name ? `${l.name} | ` : '') + stripAnsi(l.text)).join('\n'))} />
-    ${more}</div></details></div>`;
+    ${more}</div>`;
 }
 
 // copyToClipboard also works over plain HTTP, where navigator.clipboard does not exist.

@@ -1,7 +1,7 @@
 // This module shows the history as a list, newest first. The daemon applies the filter.
 import { useEffect, useMemo, useRef, useState } from './vendor/standalone.module.js';
-import { html, Button, Empty, Failure, State, Memo, Icon, plural, formatDuration, formatTime } from './ui.js';
-import { keepLoading, nick, findNode, findProcess, state, useStore } from './store.js';
+import { html, Button, Empty, Failure, State, Memo, MissingRecords, Icon, plural, formatDuration, formatTime } from './ui.js';
+import { keepLoading, nick, findProcess, state, useStore } from './store.js';
 import { get } from './router.js';
 import { isJob, isServing } from './facts.js';
 import { foldRepeats, countStarts } from './fold.js';
@@ -86,7 +86,8 @@ function Summary({ kind, word, level, time, text, failures, facts, steps }) {
 /** @param {{ result: Doc.Entry, steps: Doc.Entry[] }} props */
 function Rollout({ result, steps }) {
   const facts = [formatDuration(result.time - beganAt(result)), result.user && `by ${result.login || result.user}`];
-  return html`<${Summary} kind=${rolloutCommand(result)} word=${rolloutCommand(result)} time=${result.time}
+  return html`<${Summary} kind=${rolloutCommand(result)} time=${result.time}
+    word=${result.span.rollback ? 'rollback' : rolloutCommand(result)}
     level=${result.level === 'info' ? 'good' : result.level} text=${result.outcome} failures=${countFailures(steps)}
     facts=${facts} steps=${steps} />`;
 }
@@ -190,12 +191,12 @@ export function HistoryList({ filter, density = false, paused = false }) {
   };
   const more = !end && !error && rows.length > 0;
   useEffect(() => { if (more && rows.length < minRows && list.length < maxEntries) load(true); }, [list]);
-  return html`${findNode(filter.node) && !isServing(findNode(filter.node))
-    && html`<p class="note">${nick(filter.node)} is down. This is what the other nodes know of it.</p>`}
+  const isComplete = state.nodes.every(isServing);
+  return html`<${MissingRecords} what="records" />
     <${Failure} error=${error} reload=${() => load()} />
     ${density && rows.length > 1 && html`<${Density} list=${list} />`}
     ${rows.length ? html`<ol class="moments">${rows.map(drawRow)}</ol>`
     : list && !error && html`<${Empty}>No entry matches the filter.<//>`}
     ${more ? html`<${Button} label="Load older entries" onClick=${() => load(true)} />`
-      : end && html`<p class="muted">There are no older entries.</p>`}`;
+      : end && html`<p class="muted">There are no older entries${isComplete ? '' : ' on the nodes that are up'}.</p>`}`;
 }

@@ -4,7 +4,7 @@ import { findApp, findNode, findProcess, state } from './store.js';
 import { pagePath } from './router.js';
 import { copyAt, copyDisplayState, describeImpact, disabledReason, isFailedCopy, isJob, isServing, isUp, mainCopy,
   nodeDisplayState, problemsOf } from './facts.js';
-import { ActionButton, runAction } from './jobs.js';
+import { ActionButton, UndrainButton, buttonStyles, runAction } from './jobs.js';
 import { useDeployments } from './apps.js';
 import { day } from './activity.js';
 import { Checks } from './checks.js';
@@ -20,7 +20,7 @@ const actionsByCheck = {
   fatal: ['start'], exited: ['start'], missing: ['start'], missed: ['start'], needs: ['stop'],
   degraded: ['start', 'stop'], flapping: ['restart', 'stop'], unhealthy: ['restart', 'stop'],
 };
-const actionStyles = { start: ['Start', 'start'], stop: ['Stop', 'stop'], restart: ['Restart', 'redo'] };
+const jobActions = { start: 'run', stop: 'pause' };
 
 /** actionsOf returns the actions that repair a problem. No start may pass a step. @param {Doc.ProblemRow} w */
 const actionsOf = (w) => (actionsByCheck[w.check] || []).filter((action) => action !== 'start' || !w.behind_step);
@@ -50,7 +50,7 @@ function RemedyButton({ action, affected }) {
   });
   const targets = copies.filter(({ p, id }) => !disabledReason(action, p, id));
   if (copies.length === 1 || !targets.length) return html`<${ActionButton} action=${action} ...${copies[0]} />`;
-  const [verb, icon] = actionStyles[action];
+  const [verb, icon] = buttonStyles[action];
   return html`<${Button} mutates icon=${icon} name=${action} label=${`${verb} ${targets.length}`}
     onClick=${() => runAction(...targets.map(({ p, id }) => ({ action, target: p.name, node: id })))} />`;
 }
@@ -60,7 +60,8 @@ function ProcessTools({ w, affected }) {
   const [{ p, c }] = affected;
   const hasLog = isServing(findNode(c.node)) && (c.stdout || c.stderr);
   return html`${actionsOf(w).map((action) =>
-      html`<${RemedyButton} key=${action} action=${action} affected=${affected} />`)}
+      html`<${RemedyButton} key=${action} action=${(p.scheduled && jobActions[action]) || action}
+        affected=${affected} />`)}
     ${hasLog && html`<a class="b" data-do="log" href=${processPath(p.name, { tab: 'log', node: c.node })}>
       <${Icon} name="log" />Log</a>`}
     ${w.check === 'leak' && html`<a class="b" data-do="memory" href=${processPath(p.name, { tab: 'stats', time: day })}>
@@ -80,6 +81,8 @@ function UndoButton({ w, deployments }) {
       const d = deployments.find((x) => x.name === target);
       return d && html`<${RollbackButton} d=${d} />`;
     }
+    case 'undrain':
+      return html`<${UndrainButton} n=${findNode(w.name)} />`;
     case 'secret':
       return html`<a class="b" data-do="secrets" href=${pagePath(['apps', w.app])}><${Icon} name="key" />Secrets</a>`;
     case 'scale':
@@ -116,11 +119,12 @@ export function ProblemCard({ w, deployments, isBare, isHeaded }) {
     ${nodes.length > 0 && html` <span class="muted">on ${nodes.map((id, i) =>
       html`${i > 0 && ', '}<${NodeLink} id=${id} />`)}</span>`}
     ${w.since > 0 && html` <span class="muted">for <${Since} t=${w.since} /></span>`}`;
+  const label = w.check === 'drained' && node ? nodeDisplayState(node) : w.check.toUpperCase();
   const text = html`<p>${w.text}</p>`;
   const impact = w.impact && html`<p><span class="muted">Impact:</span> ${describeImpact(w)}</p>`;
   // For a node, the impact on its programs comes first, because the text gives only the technical reason.
   const description = node ? [subject, impact, text] : [subject, text, impact];
-  return html`<li data-row>${!isHeaded && html`<${State} word=${w.failure ? 'bad' : 'warn'} as=${w.check.toUpperCase()} />`}
+  return html`<li data-row>${!isHeaded && html`<${State} word=${w.failure ? 'bad' : 'warn'} as=${label} />`}
     <div class="grow">${isHeaded ? text : description}
       ${unhealthy && html`<${Checks} ...${unhealthy} />`}</div>
     <div class="diagnosis">

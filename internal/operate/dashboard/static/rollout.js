@@ -43,7 +43,7 @@ const Output = ({ label, lines }) => lines.length > 0
 
 /**
  * remarks returns the notes to show in addition to Progress: warnings, results, and what each node is still waiting
- * for. Nodes that run an earlier release send notes without a kind, so their notes appear only in the log.
+ * for. The notes that an early release has stored have no kind, so they appear only in the log.
  * @param {Doc.Rollout} r
  */
 function remarks(r) {

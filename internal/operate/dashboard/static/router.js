@@ -96,7 +96,11 @@ async function readResponse(request) {
   let r;
   try { r = await request; } catch { throw new Error('The node does not respond'); }
   if (r.status === 204) return null;
-  const body = await r.json().catch(() => ({}));
+  if (r.status === 401) throw new Error('Your login has ended');
+  const body = await r.json().catch(() => {
+    if (r.ok) throw new Error('The response of the node is incomplete');
+    return {};
+  });
   if (!r.ok) {
     throw Object.assign(new Error(body.message || `The node answered ${r.status} ${r.statusText}`),
       { status: r.status });
@@ -105,6 +109,20 @@ async function readResponse(request) {
 }
 
 export const get = (name, query) => readResponse(fetch(apiURL(name, query), { cache: 'no-store' }));
+
+/**
+ * getSnapshot gives up after some seconds. Its error has isLoginRefused if the node, or a proxy in front of it, does
+ * not accept the login. A proxy for single sign-on says that with a redirect.
+ * @param {number} seconds
+ * @returns {Promise<Doc.Snapshot>}
+ */
+export async function getSnapshot(seconds) {
+  const r = await fetch(apiURL('snapshot'),
+    { cache: 'no-store', redirect: 'manual', signal: AbortSignal.timeout(seconds * 1000) });
+  if (r.ok) return r.json();
+  const isLoginRefused = r.type === 'opaqueredirect' || [401, 403, 429].includes(r.status);
+  throw Object.assign(new Error(`The node answered ${r.status}`), { isLoginRefused });
+}
 
 export const post = (name, body) => readResponse(fetch(apiURL(name), {
   method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body),

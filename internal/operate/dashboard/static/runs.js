@@ -2,14 +2,14 @@
 import { html, Empty, Failure, NodeLink, State, Table, plural, formatDuration, formatTime, useFetch } from './ui.js';
 import { get } from './router.js';
 import { state } from './store.js';
-import { stateStyle } from './facts.js';
+import { isServing, stateStyle } from './facts.js';
 import { stripAnsi } from './ansi.js';
 import { sanitize } from './ops.js';
 import { Strip } from './strip.js';
 
 /** @type {(p: Doc.Process, lines?: number) => { value?: Doc.Run[], error?: string }} */
 const useRuns = (p, lines) => useFetch(() => get('runs', { process: p.name, lines }),
-  [p.name], p.at.map((c) => `${c.state} ${c.started} ${c.pid} ${c.next_run}`).join());
+  [p.name], [p.at.map((c) => `${c.state} ${c.started} ${c.pid} ${c.next_run}`), state.nodes.map(isServing)].join());
 
 const formatRunTime = (r) => (!r.ended ? '' : r.ended - r.began < 10 ? `${(r.ended - r.began).toFixed(1)} s`
   : formatDuration(r.ended - r.began));

@@ -1,7 +1,7 @@
 // This module holds the state of the page: a snapshot that one event stream per tab keeps up to date. Changed
 // objects are replaced as a whole, so unchanged objects keep their identity and are not redrawn.
 import { useLayoutEffect, useReducer, useEffect } from './vendor/standalone.module.js';
-import { apiURL, get, post } from './router.js';
+import { apiURL, getSnapshot, post } from './router.js';
 
 /**
  * @type {{ ready: boolean, cluster: Doc.Cluster, nodes: Doc.Node[], apps: Doc.Application[],
@@ -9,7 +9,7 @@ import { apiURL, get, post } from './router.js';
  *   sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>,
  *   rollouts: Map<string, Doc.Rollout>,
  *   problems: Doc.ProblemList, problemsByName: Map<string, Doc.ProblemRow[]>,
- *   health: Map<string, string>, counts: Map<string, Doc.ReplicaCount>,
+ *   health: Map<string, string>, counts: Map<string, Doc.ProgramCount>,
  *   connection: string, lastContact: number, skew: number }}
  */
 export const state = {
@@ -21,10 +21,15 @@ export const state = {
   samples: new Map(), // This holds the latest samples of each node.
   sets: new Map(), // This holds the latest roll-out of each set, by name.
   rollouts: new Map(), // This holds the latest roll-out of each app and release, by name.
-  connection: 'connecting', // The status is live, connecting, polling or lost.
+  // The status is live, polling or connecting while the state is current. Otherwise it is stale (the page is still
+  // asking), lost (the node does not respond) or ended (the login has ended).
+  connection: 'connecting',
   lastContact: Date.now(),
   skew: 0, // This is the daemon's clock minus the browser's clock, in seconds.
 };
+
+export const isStale = () => ['stale', 'lost', 'ended'].includes(state.connection);
+const isConnected = () => ['live', 'polling'].includes(state.connection);
 
 const maxMoments = 3000;
 const maxSamples = 60;
@@ -66,7 +71,7 @@ export function keepLoading(topics, load, first = 0) {
     timer = setTimeout(() => load().then(() => { busy = false; if (more) soon(1000); }), wait);
   };
   soon(first);
-  const stop = listen(topics, () => soon());
+  const stop = listen(topics, () => isConnected() && soon());
   return () => { stop(); clearTimeout(timer); more = false; };
 }
 
@@ -77,7 +82,8 @@ export function useStore(...topics) {
 }
 
 setInterval(() => notify('clock'), 1000);
-export const now = () => Date.now() / 1000 + state.skew;
+// now returns the daemon's time in seconds. It stands still while the state is stale, and so do all uptimes.
+export const now = () => (isStale() ? state.lastContact : Date.now()) / 1000 + state.skew;
 
 // findNode finds a node by its identifier or its nickname.
 export const findNode = (id) => state.nodes.find((n) => n.id === id) || state.nodes.find((n) => n.nick === id);
@@ -136,7 +142,7 @@ function applySnapshot(s) {
   state.skew = s.now - Date.now() / 1000;
   state.cluster = s.cluster;
   state.nodes = s.nodes.sort(byNick);
-  state.health = new Map(Object.entries(s.health || {})); // A node of an earlier release sends none.
+  state.health = new Map(Object.entries(s.health || {}));
   latestCounts = new Map(Object.entries(s.counts || {}));
   setProblems(s.problems);
   state.apps = s.applications.map(reuseUnchanged);
@@ -253,17 +259,30 @@ tabs.onmessage = (e) => {
 // announceLogStream makes the other tabs count the connection on which this tab follows merged logs.
 export const announceLogStream = () => tabs.postMessage(`${tabId} logs`);
 
-function setConnection(l) {
-  if (l === 'live') state.lastContact = Date.now();
-  if (state.connection === l) return;
-  state.connection = l;
+const pollSeconds = 5, hiddenPollSeconds = 60, staleSeconds = 10;
+// silentChecks counts the seconds for which the page has waited for its node. Unlike the age of the last contact, it
+// does not grow while the computer sleeps.
+let silentChecks = 0;
+let isPolling = false;
+
+function setConnection(status) {
+  if (state.connection === status || state.connection === 'ended') return;
+  state.connection = status;
+  document.documentElement.classList.toggle('stale', isStale());
   notify('connection');
+}
+
+/** @param {'live' | 'polling'} status */
+function noteContact(status) {
+  state.lastContact = Date.now();
+  silentChecks = 0;
+  setConnection(status);
 }
 
 function onEvent(kind, f) {
   stream.addEventListener(kind, (e) => {
     lastEventId = e.lastEventId;
-    setConnection('live');
+    noteContact('live');
     f(JSON.parse(e.data));
   });
 }
@@ -279,6 +298,7 @@ function connect() {
     if (h.snapshot) applySnapshot(h.snapshot);
     syncSubscriptions();
   });
+  onEvent('heartbeat', () => {});
   onEvent('change', applyChange);
   onEvent('moment', addMoment);
   onEvent('job', addJob);
@@ -293,31 +313,56 @@ function connect() {
 }
 
 function close() { stream?.close(); stream = null; conn = ''; }
-function reconnect() { setConnection('connecting'); connect(); }
+function reconnect() {
+  if (state.connection === 'ended') return;
+  if (isConnected()) setConnection('connecting');
+  connect();
+}
 const resume = () => stream || reconnect();
 
-// checkConnection runs every five seconds. It fetches a snapshot in place of a broken stream. It also does so
-// to test a silent stream, because EventSource hides keep-alive comments. A background tab polls once a minute
-// to keep its title current.
-async function checkConnection() {
-  const silent = Date.now() - state.lastContact;
-  if (stream ? state.connection === 'live' && silent < 30000 : document.hidden && silent < 60000) return;
-  const broken = stream?.readyState !== EventSource.OPEN;
+// endLogin stops all requests, because each would count as a wrong password. Only a new page load logs in again.
+function endLogin() {
+  close();
+  setConnection('ended');
+}
+
+// A stream outlives the browser's memory of the password, so the tab that signs out tells the others.
+const signOuts = new BroadcastChannel('signout');
+signOuts.onmessage = endLogin;
+export const announceSignOut = () => signOuts.postMessage(null);
+
+// poll fetches a snapshot in place of a stream that is closed or silent, and replaces a silent stream.
+async function poll() {
+  const { lastContact } = state;
+  isPolling = true;
   try {
-    const s = await get('snapshot');
-    if (broken || state.connection !== 'live') applySnapshot(s);
-    state.lastContact = Date.now();
-    if (broken) setConnection('polling');
-    if (stream?.readyState === EventSource.CLOSED) connect();
-  } catch {
-    setConnection('lost');
-    if (stream && stream.readyState !== EventSource.CONNECTING) connect();
+    const snapshot = await getSnapshot(staleSeconds);
+    if (state.lastContact !== lastContact || state.connection === 'ended') return;
+    applySnapshot(snapshot);
+    noteContact('polling');
+    if (stream) connect();
+  } catch (e) {
+    if (e.isLoginRefused) endLogin();
+  } finally {
+    isPolling = false;
   }
+}
+
+// checkConnection runs every second, and decides whether the state is current. An old state is stale as soon as the
+// node has missed one chance to renew it, but the node is lost only after the page has waited in vain for staleSeconds.
+// A background tab without a stream polls once a minute, to keep its title current.
+function checkConnection() {
+  const age = (Date.now() - state.lastContact) / 1000;
+  if (state.connection === 'ended' || (!stream && document.hidden && age < hiddenPollSeconds)) return;
+  silentChecks++;
+  if (silentChecks >= staleSeconds) setConnection('lost');
+  else if (silentChecks > 1 && age >= staleSeconds) setConnection('stale');
+  if (!isPolling && Math.max(age, silentChecks) >= pollSeconds) poll();
 }
 
 export function start() {
   connect();
-  setInterval(checkConnection, 5000);
+  setInterval(checkConnection, 1000);
   document.addEventListener('visibilitychange', () => {
     clearTimeout(hiddenTimer);
     // A background tab closes its stream, because browsers allow only six connections per server.

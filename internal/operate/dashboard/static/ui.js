@@ -1,8 +1,8 @@
 // This module has the small components, hooks and formatters that all pages use.
 import { html, useLayoutEffect, useReducer, useRef, useState, Component } from './vendor/standalone.module.js';
-import { listen, now, nick, findNode } from './store.js';
+import { listen, now, nick, findNode, useStore } from './store.js';
 import { pagePath, updateQuery } from './router.js';
-import { healthOf, readOnly, strategies, stateStyle } from './facts.js';
+import { healthOf, isServing, readOnly, strategies, stateStyle } from './facts.js';
 
 export { html };
 
@@ -34,6 +34,7 @@ const icons = {
   square: 'M4 4h8v8H4z', check: 'M3 8.5l3.5 3.5L13 4.5', cross: 'M4 4l8 8M12 4l-8 8',
   what: 'M5.5 6a2.5 2.5 0 1 1 3.5 2.3q-1 .5-1 1.7M8 12.5v.5',
   alert: 'M8 2.5L14 13H2zM8 6.5v3M8 11v.5', start: 'FM5 3l8 5-8 5z', stop: 'FM4 4h8v8H4z', log: 'M3 4h10M3 8h10M3 12h6',
+  pause: 'FM4 3h3v10H4zM9 3h3v10H9z',
   menu: 'M2 4h12M2 8h12M2 12h12', download: 'M8 2v8M4.5 7L8 10.5 11.5 7M3 13.5h10',
   theme: 'M8 2.5a5.5 5.5 0 1 1 0 11 5.5 5.5 0 1 1 0-11V13.5',
   star: 'FM8 2l1.8 3.9 4.2.5-3.1 2.9.8 4.2L8 11.4l-3.7 2.1.8-4.2L2 6.4l4.2-.5z',
@@ -101,6 +102,16 @@ export const Panel = ({ title, more, error, children }) => html`<section class="
 // Examples is a panel that lists commands or addresses, each given as [label, code].
 export const Examples = ({ title, list }) => html`<${Panel} title=${title}><ul class="rows">${list.map(([label, code]) =>
   html`<li><div class="grow"><small>${label}</small><br /><code>${code}</code></div></li>`)}</ul><//>`;
+
+/**
+ * MissingRecords names the nodes that are down, in a view that reads the records of all nodes.
+ * @param {{ what: string }} props
+ */
+export function MissingRecords({ what }) {
+  const down = useStore('cluster').nodes.filter((n) => !isServing(n)).map((n) => n.nick);
+  return down.length > 0 && html`<p class="note warn">${`The ${what} of ${down.join(', ')} are missing: `
+    + `the ${down.length > 1 ? 'nodes are' : 'node is'} down.`}</p>`;
+}
 
 // Failure reports a request of useFetch that has failed.
 export const Failure = ({ error, reload }) =>

@@ -57,7 +57,7 @@ function mergeUsage(nodes, names) {
   const stepsOf = (name) => {
     const homes = fixedNodes(name)?.map((id) => nodes.get(id)) || all.filter((u) => u.programs[name]);
     return steps.map((t) => {
-      // A node with an earlier release sends no peaks, so its means are the fallback.
+      // The means stand in for the peaks where a node has stored none.
       const column = (/** @type {keyof Doc.Series} */ k, fallback = k) =>
         homes.map((u) => (u?.programs[name]?.[k] ?? u?.programs[name]?.[fallback])?.[at(u, t)]);
       const up = Math.min(step, sum(column('up')) || 0);
@@ -233,7 +233,6 @@ export function HostHistory({ id, query }) {
 
 /** @param {{ usage: Doc.Usage, marks: import('./marks.js').Mark[] }} props */
 function HostCharts({ usage: { host, from, step }, marks }) {
-  if (!host) return html`<${Empty}>This node runs an earlier release, which records no host usage.<//>`;
   if (!known(host.memory).length) {
     return html`<${Empty}>There are no measurements in this period. The daemon measures its host once a minute.<//>`;
   }

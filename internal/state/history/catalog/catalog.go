@@ -125,18 +125,29 @@ func (c *Catalog) Has(name process.Namespec) bool {
 		slices.ContainsFunc(c.entries, func(e entry) bool { return text == e.Name || text == e.Program || text == e.App })
 }
 
-// AppendFormer appends the listed logs whose files are not among the current logs, and returns the extended slice. A
-// file that several replicas have used belongs to the last one.
+// Names returns the names of the replicas that the node has run. A name may occur more than once.
+func (c *Catalog) Names() (names []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.entries {
+		names = append(names, e.Name)
+	}
+	return names
+}
+
+// AppendFormer appends the listed logs that are not among the current logs, and returns the extended slice. A file that
+// several replicas have used is listed for each of them.
 func (c *Catalog) AppendFormer(current []output.Source) []output.Source {
-	seen := map[string]bool{}
+	type log struct{ name, stream, path string }
+	seen := map[log]bool{}
 	for _, source := range current {
-		seen[source.Path] = true
+		seen[log{name: source.Name, stream: source.Stream, path: source.Path}] = true
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range slices.Backward(c.entries) {
-		if e.Path != "" && !seen[e.Path] {
-			seen[e.Path] = true
+		if key := (log{name: e.Name, stream: e.Stream, path: e.Path}); e.Path != "" && !seen[key] {
+			seen[key] = true
 			current = append(current,
 				output.Source{Name: e.Name, Stream: e.Stream, Path: e.Path, Formatted: e.Formatted, App: e.App})
 		}

@@ -36,10 +36,11 @@ func TestCatalogSurvivesRestart(t *testing.T) {
 	c = Open(path, discard)
 	defer c.Close()
 	var got []string
-	for _, source := range c.AppendFormer([]output.Source{{Name: "shop:web_0", Path: "/new"}}) {
+	for _, source := range c.AppendFormer([]output.Source{{Name: "shop:web_0", Stream: "stdout", Path: "/new"}}) {
 		got = append(got, source.Name+" "+source.Path)
 	}
-	if want := []string{"shop:web_0 /new", "shop:web_2 /shared", "shop:web_0 /old"}; !slices.Equal(got, want) {
+	want := []string{"shop:web_0 /new", "shop:web_2 /shared", "shop:web_1 /shared", "shop:web_0 /old"}
+	if !slices.Equal(got, want) {
 		t.Errorf("got the logs %q, want %q", got, want)
 	}
 	for name, want := range map[string]bool{

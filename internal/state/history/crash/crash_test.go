@@ -197,6 +197,7 @@ func TestCore(t *testing.T) {
 		"none is wanted": {"", false, "core", false},
 	} {
 		t.Run(name, func(t *testing.T) {
+			started := time.Now().Add(-time.Second) // The kernel's clock for files lags behind.
 			path := filepath.Join(dir, c.file)
 			if err := os.WriteFile(path, nil, 0o600); err != nil {
 				t.Fatal(err)
@@ -206,7 +207,7 @@ func TestCore(t *testing.T) {
 			if c.found {
 				want = path
 			}
-			d := coreDump{dir: dir, pid: 42, since: time.Now()}
+			d := coreDump{dir: dir, pid: 42, since: started}
 			if got := d.findByPattern(c.pattern, c.uses); got != want {
 				t.Errorf("found %q, want %q", got, want)
 			}

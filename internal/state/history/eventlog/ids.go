@@ -31,8 +31,8 @@ type mark struct {
 	Reserved uint64 `json:"reserved"`
 }
 
-// markPath returns the path of the mark file. The name is the same as in earlier releases, so that the previous
-// binary continues with unused IDs after a failed upgrade.
+// markPath returns the path of the mark file. Every release has stored the mark under this name, also beside its
+// database, so no ID is used twice.
 func markPath(log string) string { return strings.TrimSuffix(log, filepath.Ext(log)) + ".db.mark" }
 
 // readMark returns the highest reserved ID from the mark file. If the file is missing, the error matches

@@ -88,7 +88,7 @@ var columns = [...]func(*slot) *uint32{
 	func(s *slot) *uint32 { return &s.memoryExcess },
 }
 
-// requiredColumns is the number of columns that earlier releases write. They ignore any further ones.
+// requiredColumns is the number of columns that every stored block has. Those of earlier releases have no more.
 const requiredColumns = 4
 
 // encode serializes and compresses a block. Each program contributes its name and its columns, both prefixed

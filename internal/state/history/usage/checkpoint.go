@@ -1,8 +1,7 @@
 package usage
 
 // checkpointLevel is the level of checkpoint blocks. Each holds, in its first steps, one ten-minute period that
-// is not merged into the other levels yet, and has the number of that period. Earlier releases ignore this
-// level.
+// is not merged into the other levels yet, and has the number of that period.
 const checkpointLevel = 2
 
 // writeCheckpoint appends the unmerged values without reading the file. Each checkpoint replaces the earlier

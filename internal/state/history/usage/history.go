@@ -19,8 +19,7 @@ type History struct {
 	Known []float64 `json:"known"`
 	// Programs holds the series of each requested program for which there is data.
 	Programs map[string]Series `json:"programs"`
-	// Host is empty in a response from an earlier release.
-	Host HostSeries `json:"host,omitzero"`
+	Host     HostSeries        `json:"host,omitzero"`
 }
 
 // Series holds the usage of one program, with one value per time step.

@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
-// The blocks hold the series of the host as if they were programs, so earlier releases read and keep them. No process
-// has a slash in its name. Each series has its percentage in slot.cpu.
+// The blocks hold the series of the host as if they were programs. No process has a slash in its name. Each series has
+// its percentage in slot.cpu.
 const (
 	hostPrefix     = "/host/"
 	hostCPU        = hostPrefix + "cpu"

@@ -67,15 +67,13 @@ for number in 4, 5, 6:
     add_host(number)
     old = hosts.pop(0)
     said = (old if number == 5 else hosts[-1]).must(f"remove-node {old}")
-    if f"is now only on {hosts[0]}" not in said or "keeps the secrets" not in said:
+    if "rotate-authority" in said or "keeps" in said:
         wrong(f"remove-node {old} says: {said}")
     if said.count(f"logins that know only {old}") != 1:
         wrong(f"remove-node {old} does not mention the logins once: {said}")
     if Path(old.state, "ca.key").exists():
         wrong(f"{old} keeps the key of the authority")
     old.off()
-    if number == 4:  # From here on, the cluster accepts only the hosts that a member enrolls.
-        hosts[-1].must(f"revoke {old}")
 
 for host, before in [(host, certificate(host)) for host in hosts]:
     wait(partial(is_renewed, host, before), f"a renewal on {host}", 100)

@@ -1,5 +1,6 @@
 #!/bin/bash
-# The first host, which alone has ca.key, is lost and removed. That and an expiring token must each be one problem, and be notified.
+# The first host is lost and removed, and a user has deleted the other ca.key. That and an expiring token must each be one
+# problem, and be notified.
 # needs: root unshare ip curl
 # weight: 5
 . "$(dirname "$0")/../lib.bash"
@@ -12,10 +13,15 @@ first
 more 2 3
 on 2 token create weekly --expires 7d >/dev/null
 on 2 token create brief --expires 1h >/dev/null
+holders() { [ "$(find "$d" -name ca.key | wc -l)" = "$1" ]; }
+soon holders 2 || timed_out "no second node gets the key"
 power_off 1
+holder=2
+[ -e "$d/2/d.state/ca.key" ] || holder=3
+rm "$d/$holder/d.state/ca.key"
 has_lost_n1() { sees "$1" 2 && on "$1" sstate | grep -q OPERATION; }
 for n in 2 3; do soon has_lost_n1 $n || timed_out "n$n has not lost n1"; done
-said=$(on 2 remove-node n1) || wrong "remove-node fails: $(last "$said")"
+said=$(on $holder remove-node n1) || wrong "remove-node fails: $(last "$said")"
 grep -q rotate-authority <<<"$said" || wrong "remove-node names no next step: $said"
 
 lists() { [ "$(on 3 doctor -o json | grep -o '"expiry"' | wc -l)" = "$1" ]; }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A variable in the file of a running app becomes a credential of the node. That version stays up, and no new one gets the value.
+# A variable in the file of a running app becomes a credential of the node. That version stays up, and only an admin may deploy it again.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=1
@@ -7,7 +7,7 @@ version() { printf '%s\n' '[app:shop]' '[program:web]' "command=./bin/web $2" st
 operator() { as="-u token -p $ci" "$@"; }
 refused() {
 	must 1 "$@"
-	grep -q "NODE_LOGIN is a credential" <<<"$said" || wrong "the refusal does not name the variable: $said"
+	grep -q "NODE_LOGIN is withheld" <<<"$said" || wrong "the refusal does not name the variable: $said"
 }
 has_value() { all_have web arg_copy case-password; }
 is_reported() { grep -q "$1" <<<"$(sv 1 doctor)"; }
@@ -31,7 +31,7 @@ await "the installed version does not start" has_value
 ! fact "$(pid_of web)" NODE_LOGIN >/dev/null || wrong "the app inherits the variable"
 await "the log does not name the variable" grep -rqs "apps do not inherit.*NODE_LOGIN" 1
 await "doctor does not name the variable" is_reported "shop still gets NODE_LOGIN"
-refused ship 1 old
+refused operator ship 1 old
 must '[1-9]' ship 1 broken
 await "a failed deploy does not return to the installed version" has_value
 

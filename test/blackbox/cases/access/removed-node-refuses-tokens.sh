@@ -75,7 +75,15 @@ soon refuses "$ann" || wrong "n2 accepts a revoked token after an upgrade in pla
 restart
 soon refuses "$ann" || wrong "n2 accepts a revoked token after a restart"
 accepts "$own" || wrong "n2 refuses a token that was created there after its removal"
-register "$key" || wrong "global.key cannot register the removed node"
+! agent "$key" POST /node -d '{"organization":"supvisors","token":"x"}' || wrong "the removed node registers without a join token"
+invitation=$(on 1 join-token | grep -o 'svj_[^ ]*' | head -n 1)
+ends_with 0 '' "$SUPERVISORD" join "$invitation" -c "$d/2/s.conf" --yes
+restart
+soon sees 2 || wrong "a join token does not take the removed node back"
 accepts "$bob" || wrong "the removed node refuses a valid token after it has joined again"
 soon refuses "$ann" || wrong "n2 does not learn of the revocation when it joins again"
+agent "$key" DELETE /node || untried "n2 cannot be unregistered after the join"
+restart
+is_unregistered() { curl -sf --oauth2-bearer "$key" "http://127.0.0.1:$((port + 12))/node" | grep -q '"unconfigured"'; }
+soon is_unregistered || wrong "a join undoes a later unregistration at the next start"
 right "n2 refuses the cluster's tokens while it is removed, and only then"

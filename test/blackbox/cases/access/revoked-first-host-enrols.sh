@@ -20,7 +20,7 @@ admitted() { on 2 instance_status | grep -qE "^n$1 .* RUNNING "; }
 
 first
 more 2
-cp -p "$d/1/d.state/ca.key" "$d/2/d.state/"
+soon test -e "$d/2/d.state/ca.key" || timed_out "n2 does not get the key"
 halt 1
 said=$(on 2 revoke n1) || wrong "revoke fails: $said"
 [[ $said == *"keeps the secrets"*"has had the key"*rotate-authority* ]] || wrong "revoke says: $said"

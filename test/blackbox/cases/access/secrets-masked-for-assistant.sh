@@ -1,5 +1,6 @@
 #!/bin/bash
 # An assistant sees names that equal a secret, but no secret in a log, even after undeploy has deleted the secret.
+# Nor does it see the replaced secret of a running program of a set.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=1
@@ -36,4 +37,15 @@ must 0 sock 1 logs shop
 [[ $said == *tiger-7Qx* ]] || wrong "a person cannot read the old log: $said"
 must 0 ship 1 v1
 expect logs 'key none'
+
+mkdir "$d/set"
+cat >"$d/set/pipe.conf" <<'X'
+[program:pipe]
+command=sh -c "echo set has $KEY; exec sleep 1000"
+startsecs=0
+X
+must 0 sock 1 secret set pipe KEY <<<tiger-7Qx
+must 0 sock 1 apply --yes --soak 0 "$d/set"
+must 0 sock 1 secret set pipe KEY <<<another-value
+expect logs 'set has ***'
 right "names stay whole, and secrets stay hidden"

@@ -33,8 +33,8 @@ touch "$d/flags/go"
 await "the first deploy does not end with 0" grep -qx 0 "$d/deploy.end"
 steps() { [ "$(grep " $1 " "$d/flags/steps" | paste -sd,)" = "$(printf "%s $1 orders $2 %s\n" prepare 0 prepare 0 prepare 0 migrate 0 after 3 | paste -sd,)" ]; }
 soon steps v1 1 || wrong "the steps, with version, variable, number and replicas up, were: $(paste -sd, "$d/flags/steps")"
-must '0|1' ship 1 v2
-grep -qE 'the cache is not warm|\bafter\b' <<<"$said" || wrong "deploy does not report that the command 'after' has failed"
+ends_with 1 'version 2 of shop is in use, but the after command has failed' ship 1 v2
+grep -q 'the cache is not warm' <<<"$said" || wrong "deploy does not report that the command 'after' has failed"
 now "the steps of the second deploy are not right" steps v2 2
 quiet 3 "the failure of 'after' rolls back"
 now "the failure of 'after' has rolled back" runs web 3 v2

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# join and doctor warn that the only replica of an app can move away from its data.
+# A server with an app that declares data joins a cluster. The app is sticky already, so nothing warns of a failover.
 # needs: root ip unshare setpriv
 
 
@@ -11,11 +11,8 @@ WEB = "[program:web]\ncommand=./probe\n"
 (founder,) = cluster(1)
 server = Host(2).boot()
 server.must(app("v1", WEB, "shared=data/"))
-if "own data" in server.ctl("doctor").text:
-    wrong("doctor warns about the data of a single server")
-if "set nodes=supervisor,n2 in [app:shop]" not in (text := server.join(founder.token()).checked("join")):
-    wrong(f"join does not warn about the data: {text}")
-wait(lambda: "own data in shared (data/)" in founder.ctl("doctor").text, "the warning of doctor")
-wait(lambda: server.ctl(app("v2", WEB, "shared=data/\nnodes=supervisor,n2")).status == 0, "the advised deploy")
-wait(lambda: "shop" not in server.ctl("doctor").text + founder.ctl("doctor").text, "the end of the warning")
-right("join and doctor warn until the app has one node")
+if "own data" in (text := server.join(founder.token()).checked("join")):
+    wrong(f"join warns about the data of a sticky app: {text}")
+wait(lambda: "shop: data on n2" in founder.ctl("data shop").text, "the cluster to know the data node")
+wait(lambda: "shop" not in server.ctl("doctor").text + founder.ctl("doctor").text, "doctor to find no problem")
+right("the app stays with its data when its server joins")

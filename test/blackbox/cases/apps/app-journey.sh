@@ -14,6 +14,7 @@ user=$me
 prepare=./bin/install
 prepare_once=./bin/migrate
 shared=uploads/
+sticky=false
 
 [program:web]
 command=gunicorn -b :%(port)d --threads 4 app:app

@@ -23,7 +23,7 @@ warns check
 bare
 must 3 sv 1 deploy "$d/v1" --plan
 warns "the plan"
-must 0 ship 1 v1
+must 1 ship 1 v1 # The after command fails, as the warning says.
 said=${said%%changing*}
 warns deploy
 sed -i 's/$/\r/' v1/supvisors.conf

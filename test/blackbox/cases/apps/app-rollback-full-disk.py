@@ -3,12 +3,15 @@
 # needs: root ip unshare setpriv
 
 
+from pathlib import Path
+
 from hosts import Host, right, wait, wrong
 from probes import WEB, app, live, picture, runs
 
 host = Host(1).boot()
 host.must(app("v1", WEB, "shared=data/"))
 host.must(app("v2", WEB, "shared=data/\nkeep=4"))
+wait(lambda: "shared_items" in Path(host.state, "data.json").read_text(), "the daemon to watch the shared folder")
 host.fill()
 status, text = host.ctl(app("v3"))
 if status != 1 or "no space left" not in text or not runs("web", 3, "v2"):

@@ -6,6 +6,7 @@ nodes=1
 app v1 <<X
 [app:shop]
 shared=state
+disposable=pending
 prepare=cp state prepared
 [program:web]
 command=./bin/web

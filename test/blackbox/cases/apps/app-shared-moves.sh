@@ -7,6 +7,8 @@ nodes=2
 version() {
 	app "$1" <<X
 [app:shop]
+sticky=false
+disposable=cache
 $2
 [program:web]
 command=./bin/web each $3

@@ -8,6 +8,7 @@ for v in v1 v2 v3 v4; do
 	app $v <<X
 [app:shop]
 shared=uploads/,config/local.ini
+sticky=false
 keep=0
 [program:web]
 command=./bin/web

@@ -20,7 +20,7 @@ app waiting <<-X
 	command=bin/web
 	depends_on=migrate(exited)
 X
-advice='web waits for the exit of migrate.*prepare_once.*step'
+advice='web waits for the exit of migrate.*prepare_once in .app:shop'
 bare
 ends_with 1 "$advice" ship 1 waiting
 must 0 ship 1 plain

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Manual tasks with one replica and with replicas=all have run in a cluster. No upgrade, deploy, drain, failover or
-# reboot should run them again, and each later start should. FIRST_DAEMON names an earlier release to begin with.
+# reboot should run them again, and each later start should. FIRST_DAEMON names the previous release to begin with.
 # weight: 4
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"

@@ -59,6 +59,8 @@ await "the app does not return" runs web 1
 await "the tasks do not return" told 1 'shop["state"] == "ok" and all(p["replicas"][0]["node"] for p in shop["programs"])'
 ran ''
 must 0 sv 1 start all
+ran ''
+must 0 sv 1 start 'shop:*'
 ran 'bad-v2 quick-v2 slow-v2'
 
 slow=$(sv 1 pid shop:slow_0)

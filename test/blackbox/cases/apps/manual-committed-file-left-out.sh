@@ -1,6 +1,6 @@
 #!/bin/bash
 # A project has committed static/lib/chart.js, and its .gitignore has "lib/", as the usual one for Python does. After init
-# and deploy, the host must have the file. deploy must name an empty submodule, and a key that only the user's settings ignore.
+# and deploy, the host must have the file. deploy must refuse an empty submodule, and name a key that only the user's settings ignore.
 # needs: git
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
@@ -24,9 +24,10 @@ must 0 "$SUPERVISORCTL" init shop
 commit "Stop using tiger-7Qx"
 bare
 must 0 sock 1 secret set shop KEY <<<tiger-7Qx
+ends_with 1 'empty submodules: theme' ship 1 shop
+git -C shop rm -q --cached theme
 must 0 ship 1 shop
 grep -q 'own Git settings leave out deploy-key.pem;' <<<"$said" || wrong "deploy does not name the key: $said"
-grep -q 'empty submodules: theme;' <<<"$said" || wrong "deploy does not name the empty submodule: $said"
 await "worker does not run" runs worker 1
 folder=$(fact "$(pid_of worker)" cwd)
 [ -e "$folder/static/lib/chart.js" ] || wrong "the host lacks the committed file static/lib/chart.js"

@@ -6,7 +6,7 @@
 tools=$(realpath "$(dirname "$0")/../../openapi")
 . "$(dirname "$0")/../lib.bash"
 [ -x "$tools/node_modules/.bin/redocly" ] || skip "needs npm ci in test/blackbox/openapi"
-printf '%s\n' v20.19 "$(command node --version)" | sort -VC || skip "needs Node 20.19"
+printf '%s\n' v26 "$(command node --version)" | sort -VC || skip "needs Node.js 26"
 port=28810 nodes=1
 node 1 <<<$'[rest]\nport=127.0.0.1:28812\nprefix=/api'
 cluster

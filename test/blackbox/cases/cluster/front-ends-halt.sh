@@ -39,7 +39,7 @@ button() {
 	soon ended_job "$id"
 	ended_job "$id" | jq -e '.text, .state == "done"'
 }
-operation() { post port+1 "/ui/api/ops/$1" "[{\"names\": [\"$2\"]}]" | jq -ec '.events, .ok'; }
+operation() { post port+1 "/ops/$1" "{\"names\": [\"$2\"]}" | jq -ec '.events, .ok'; }
 device() { post edge+1 "$1" '{"appId": "erp"}'; }
 agreement() { get edge+1 /agreement | jq -er '.agreements.active[] | select(.agreement_terminated_time == 0) | .current_agreement_id'; }
 # The agent API responds before the restart, so the status is its report.

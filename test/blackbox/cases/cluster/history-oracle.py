@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# The oracle of the nemesis' histories must accept a healthy site, and notice a planted fault for each of its ten sentences.
+# The oracle of the nemesis' histories must accept a healthy site, and notice a planted fault for each of its twelve sentences.
 # The manual must still state each of its exceptions, and a printed history must read back as the same history.
 import sys
 from collections.abc import Iterable
@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parents[4]
 sys.path.append(str(ROOT / "test/nightly/nemesis"))
 
 from histories import exceptions, generate, oracle, script  # noqa: E402
-from histories.journal import Absence, Alert, Event, Journal, Problem  # noqa: E402
+from histories.journal import Absence, Alert, Event, Journal, Problem, Wait  # noqa: E402
 from histories.lives import Life  # noqa: E402
 from histories.outcome import Finding  # noqa: E402
 from histories.rest import Rest  # noqa: E402
@@ -25,7 +25,8 @@ def site(processes: str = HEALTHY) -> Rest:
     journal = Journal(features=frozenset({"pins", "restart-process"}))
     lives = []
     for pid, (name, host) in enumerate(word.split("@") for word in processes.split()):
-        lives.append(Life(program=name.partition("_")[0], name=name, host=host, edition="v1", pid=pid, began=0))
+        program = name.partition("_")[0]
+        lives.append(Life(program=program, name=name, host=host, edition="v1", pid=pid, main_pid=pid, began=0))
     return Rest(journal, Wishes(journal), list(script.HOSTS), list(lives), lives, Version(), WORKERS)
 
 
@@ -119,9 +120,47 @@ def check_whole_histories() -> None:
     expect(8, "an overlap", oracle.check_once(rest.journal, [], ["billing2_0 began on n1"]))
     twice = site("backup_0@n1 backup_0@n2")
     expect(8, "a repeated run", oracle.check_once(twice.journal, twice.all_lives, []))
+    twice = site("migrate@n1 migrate@n2")
+    expect(8, "two migrations at a time", oracle.check_once(twice.journal, twice.all_lives, []))
+    for processes, sentence in (("worker_0@n2 worker_0@n1", 1), ("agent@n2 agent@n1", None)):
+        killed = site(processes)
+        killed.journal.absences.append(Absence("n1", "kill", 100))
+        killed.alive.pop()
+        expect(sentence, f"a killed daemon with {processes}", oracle.check_processes(killed))
+
+
+def check_waits() -> None:
+    passed, failed = Wait(100, 101, status=0, output=""), Wait(100, 101, status=1, output="shop:api is missing")
+    gap = site(HEALTHY.replace(" api@n2", ""))
+    expect(None, "a true success of wait", oracle.check_wait(site(), passed))
+    expect(None, "a true failure of wait", oracle.check_wait(gap, failed))
+    expect(11, "a false success of wait", oracle.check_wait(gap, passed))
+    expect(11, "a false failure of wait", oracle.check_wait(site(), failed))
+
+
+def judge_preparations(text: str, version: Version | None, runs: dict[float, str]) -> Iterable[Finding]:
+    """Judges a command at the time 100. runs maps the start of each successful prepare_once to its edition."""
+    rest = site()
+    rest.journal.features |= {"prepare-once"}
+    command(rest, text).version = version
+    lives = [
+        Life("schema", "schema", "n1", edition, 0, 0, began=began, ended=began + 0.1, has_succeeded=True)
+        for began, edition in runs.items()
+    ]
+    return oracle.check_preparations(rest.journal, rest.all_lives, lives)
+
+
+def check_preparations() -> None:
+    edited = Version().edited("worker", "v2")
+    expect(None, "a due run", judge_preparations("n1 apply edit worker", edited, {-1: "for-v1", 100: "for-v2"}))
+    expect(12, "a skipped run", judge_preparations("n1 stop agent", None, {}))
+    expect(12, "a run at a restart", judge_preparations("n1 restart worker", None, {-1: "for-v1", 100: "for-v1"}))
+    expect(12, "a needless run", judge_preparations("n1 apply edit db", Version(), {-1: "for-v1", 100: "for-v1"}))
 
 
 check_rests()
+check_waits()
+check_preparations()
 check_commands()
 check_whole_histories()
 for seed in range(300):

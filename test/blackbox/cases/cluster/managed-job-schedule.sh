@@ -34,9 +34,9 @@ why_says() { at "$1" why shop:backup | grep -q "$2"; }
 
 expect n1n2 2 restart all
 expect n1 2 stop shop:backup
-soon why_says 1 'schedule is stopped on n2:' || timed_out "why says: $(at 1 why shop:backup)"
+soon why_says 1 'schedule is paused on n2:' || timed_out "why says: $(at 1 why shop:backup)"
 expect n1n2 1 start --nodes all all
-why_says 2 'schedule is stopped' && wrong "why calls a resumed schedule stopped"
+why_says 2 'schedule is paused' && wrong "why calls a resumed schedule stopped"
 for selection in 'shop:*' all; do
 	expect n1 2 stop shop:backup
 	expect n1n2 2 restart --rolling "$selection"

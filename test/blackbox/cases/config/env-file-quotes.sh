@@ -10,7 +10,6 @@ env_files=$d/app.env
 C
 check >"$d/check.out"
 grep -q 'app\.env:5: the line is not' "$d/check.out" || wrong "check does not name line 5"
-grep -q 'app\.env:1: earlier releases' "$d/check.out" || wrong "check does not say that line 1 has another meaning"
 up
 soon test -s "$d/seen"
 [ "$(cat "$d/seen")" = '[abc] [BEGIN xyz== END]' ] || wrong "the program gets $(cat "$d/seen")"

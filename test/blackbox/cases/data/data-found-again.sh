@@ -1,6 +1,6 @@
 #!/bin/bash
-# After an undeploy, an app that is not sticky returns to the node with its files. Once a move has made it sticky, the next
-# deploy says that the spare shares them. A rollback names the snapshot on the former data node, whose restore keeps the
+# After an undeploy, an app that is not sticky returns to the node with its files. A move makes it sticky.
+# A rollback names the snapshot on the former data node, whose restore keeps the
 # paths that it does not cover. The later version's state directory is still saved and moved. A state directory that was set
 # aside returns with its mode.
 # weight: 4
@@ -23,7 +23,7 @@ state=$(dirname "$(seat STATE_DIRECTORY)")
 mode=$(stat -c %a "$(seat STATE_DIRECTORY)")
 must 0 sv 1 run shop -- sh -c 'mkdir media && date >media/film' </dev/null
 own=$'shared=uploads/,media/\nprepare_once=true' version v3 '' state_directory=shop,queue
-ends_with 0 'note: two processes' ship 1 v3
+must 0 ship 1 v3
 must 0 cp v3/supvisors.conf "$state/queue/job"
 must 0 sv 1 data move shop n1
 aside=$(advised_state)

@@ -8,7 +8,7 @@
 nodes=2
 gates
 form
-own=$'shared=data/,uploads/\ncopy_every=10s'
+own=$'shared=data/,uploads/\ncopy_every=10s\nsticky=false'
 store v1 '' replicas=2
 launch v1
 await "the shop is not spread" on web "n1 n2"

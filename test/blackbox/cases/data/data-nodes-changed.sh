@@ -9,7 +9,7 @@ declare said
 nodes=2
 gates
 form
-# variant LINES...: writes the folder v1 with these lines in [app:shop]. With two replicas, the shop does not become sticky.
+# variant LINES...: writes the folder v1 with these lines in [app:shop].
 variant() {
 	own=$(printf '%s\n' "$@")
 	store v1 db=shop.db replicas=2
@@ -23,19 +23,19 @@ launch v1
 buy 1 a0
 variant nodes=n2
 refused 'releases/1/shop.db.*data move'
-variant nodes=n2 disposable=shop.db
+variant nodes=n2 disposable=shop.db,uploads/
 must 3 ship 1 v1 --plan
 
 shared=shared=shop.db,uploads/
-variant nodes=n1 $shared
+variant nodes=n1 $shared sticky=false
 must 0 ship 1 v1
 variant $shared
 echo nodes=n2 >>v1/supvisors.conf
-refused 'shared/shop.db.*sticky=false'
+must 1 ship 1 v1
 variant nodes=n2 $shared sticky=false
 must 3 ship 1 v1 --plan
 
-variant sticky=true disposable=shop.db
+variant sticky=true disposable=shop.db,uploads/
 must 0 ship 1 v1
 blackout 2
 variant sticky=true $shared

@@ -1,7 +1,7 @@
 #!/bin/bash
-# An app keeps plain files. The refused deploy dictates shared and max_per_node, and the next one says that the app is
-# sticky. The app waits while its host reboots. It stops being sticky once its files are disposable.
-# A file that it writes just before a shutdown also makes it wait.
+# An app keeps plain files. The refused deploy dictates shared, and the next one says that the app is
+# sticky. The app waits while its host reboots. It stops being sticky once that folder is disposable.
+# A file that it writes in HOME just before a shutdown also makes it wait.
 # weight: 3
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
@@ -22,21 +22,19 @@ version v1
 launch v1
 home=$(place)
 must 0 sv 1 run shop --nodes "n$home" -- sh -c 'mkdir pages; date >pages/start.txt' </dev/null
-ends_with 1 'shared=pages/ .*max_per_node=1 in \[program:web\]' ship 1 v1
+ends_with 1 'shared=pages/ ' ship 1 v1
 own+=$'\nshared=pages/'
 version v1 '' max_per_node=1
-ends_with 0 'note: the app is sticky .*start.txt.*disposable.*sticky=false' ship 1 v1
-[[ $said != *'leaves it behind'* ]] || wrong "the deploy warns of a failover: $said"
-await "the app does not become sticky" not is_free
+ends_with 0 "shop is sticky: it runs only on n$home" ship 1 v1
 shut_down
 await "the app does not wait for its host" is_waiting
 back "$home"
 await "the app does not return to its files" on web "n$home"
-own+=$'\ndisposable=start.txt'
+own+=$'\ndisposable=pages/'
 version v1 '' max_per_node=1
 must 0 ship 1 v1
 await "disposable files keep the app sticky" is_free
-date >"$d/$home/d.apps/shop/shared/pages/late.txt"
+date >"$(seat HOME)/late.txt"
 shut_down
 await "the app leaves a file that is newer than the last search" is_waiting
 right "the app does not start without the files that it needs"

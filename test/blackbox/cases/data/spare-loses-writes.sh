@@ -1,6 +1,6 @@
 #!/bin/bash
 # An app keeps its records in memory, and saves them to one file in data/ after each change, as Node-RED does. With the
-# file that init writes, a deploy loses no acknowledged record, and gives no warning.
+# file that init writes, a deploy and a restart lose no request and no acknowledged record, and give no warning.
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
@@ -28,7 +28,7 @@ write() {
 	local i
 	for ((i = 0; i < 2000; i++)); do
 		[ ! -e calm ] || return
-		gives ' 200' ask 1 "/note-$i" -X POST && echo "note-$i" >>acknowledged
+		if gives ' 200' ask 1 "/note-$i" -X POST; then echo "note-$i" >>acknowledged; else echo "$got" >>refused; fi
 		sleep 0.1
 	done
 }
@@ -37,9 +37,11 @@ writer=$!
 await "the app stores nothing" test -s acknowledged
 echo '# a change' >>shop/app.py
 must 0 sv 1 deploy "$d/shop" --soak 3
+[[ $said != *warning* ]] || wrong "the deploy warns: $(grep warning <<<"$said")"
+must 0 sv 1 restart --rolling shop:web
 touch calm
 wait $writer
 lost=$(ask 1 / -w '' | sort | comm -13 - <(sort acknowledged) | wc -l)
 [ "$lost" = 0 ] || wrong "$lost of $(wc -l <acknowledged) acknowledged records are gone"
-[[ $said != *warning* ]] || wrong "the deploy warns: $(grep warning <<<"$said")"
+[ ! -e refused ] || wrong "$(wc -l <refused) requests have failed, the first with: $(head -n 1 refused)"
 right "all $(wc -l <acknowledged) records are there"

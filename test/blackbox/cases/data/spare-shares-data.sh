@@ -1,42 +1,39 @@
 #!/bin/bash
-# The first sticky version of an app says once that a spare will share its data, and names only the programs for which
-# max_per_node=1 prevents that. So does a version that writes in HOME, or first shares what the app has written.
-# weight: 4
+# The only replica of an app with data stops before its successor starts, also under another name, and can still be scaled.
+# Logs are no data. A SQLite database, even one that is newer than the deploy, and max_per_node=2 each allow a spare.
+# A rollback to a version without data allows none.
+# weight: 3
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
-nodes=2
-# expect_notes COUNT WHAT: deploys v1, and counts the lines about shared data.
-expect_notes() {
-	must 0 ship 1 v1
-	[ "$(grep -c 'two processes' <<<"$said")" = "$1" ] || wrong "$2 does not have $1 notes: $said"
-	[[ $1 == 0 || $said == *'note: two processes '*$'set max_per_node=1 in [program:web]\n'* ]] ||
-		wrong "the note of $2 is: $(grep 'two processes' <<<"$said")"
+nodes=1
+# begins_with EVENT COMMAND...: the first event of this command is "up" with a spare, and "down" without.
+begins_with() {
+	mark
+	must 0 "${@:2}"
+	[ "$(events 'up|down' | head -n 1 | cut -d' ' -f2)" = "$1" ] ||
+		wrong "'${*:2}' does not begin with $1: $(events 'up|down' | cut -d' ' -f2,3 | paste -sd,)"
 }
+own=shared=log/ version logs
+own=shared=log/,data/
+version data
+version willing '' max_per_node=2
+version renamed
+sed -i 's/program:web/program:site/' renamed/supvisors.conf
 gates
 form
-version v1
-expect_notes 0 "an app that is not sticky"
-own=$'shared=data/\nsticky=true'
-version v1
-expect_notes 1 "the version that makes the app sticky"
-echo 2 >v1/VERSION
-expect_notes 0 "the next version"
-
-name=blog domain=http://blog.example.test
-version v1 '' '[program:worker]' 'command=sleep 1000' '[program:assets]' static=bin/ "domain=$domain/assets" \
-	'[program:single]' command=./bin/web max_per_node=1 "domain=$domain/single" \
-	'[program:pair]' command=./bin/web replicas=2 "domain=$domain/pair"
-expect_notes 1 "a first version"
-[[ $said != *warning* ]] || wrong "the first version warns: $(grep warning <<<"$said")"
-
-name=flows domain=http://flows.example.test own=written_files=refuse
-for file in "\$HOME/flows" data/flows; do
-	version v1
-	script v1/bin/start "mkdir -p data && date >$file && exec ./bin/web"
-	sed -i 's|^command=./bin/web|command=./bin/start|' v1/supvisors.conf
-	expect_notes 1 "a version that writes $file"
-	own+=$'\ndisposable=~/flows\nshared=data/'
-done
-expect_notes 0 "the second version that shares data/"
-right "only a version with news about its data has the note"
+launch logs
+begins_with up sv 1 restart --rolling shop:web
+must 0 ship 1 data --soak 0
+begins_with down ship 1 data --soak 0
+begins_with down sv 1 restart --rolling shop:web
+begins_with down sv 1 rollback shop 1 --soak 0
+begins_with down sv 1 restart --rolling shop:web
+begins_with up ship 1 willing --soak 0
+begins_with down ship 1 renamed --soak 0
+must 0 sv 1 scale shop:site=2
+must 0 sv 1 scale shop:site=1
+must 0 python3 -c "import sqlite3; sqlite3.connect('$d/1/d.apps/shop/shared/data/db').execute('create table t (x)')"
+begins_with up sv 1 restart --rolling shop:site
+begins_with up ship 1 renamed --soak 0
+right "only the processes that can share the data have overlapped"

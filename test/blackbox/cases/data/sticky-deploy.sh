@@ -13,7 +13,7 @@ refused() {
 	must 1 ship 1 v1
 	grep -q "$1" <<<"$said" || wrong "the refusal does not say '$1': $said"
 }
-variant
+variant sticky=false
 bare
 must 0 ship 1 v1
 await "web is not spread" on web "n1 n2 n3"

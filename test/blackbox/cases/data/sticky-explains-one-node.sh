@@ -1,11 +1,10 @@
 #!/bin/bash
-# A plain file makes an app sticky. Then scale, rebalance and a deploy with more replicas say why these share a node.
-# A rebalance directly after the deploy that makes the file disposable spreads them.
+# A shared folder makes an app sticky. Then scale, rebalance and a deploy with more replicas say why these share a node.
+# A rebalance directly after the deploy that makes the folder disposable spreads them.
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=2
-is_free() { sv 1 data shop | grep -q 'not sticky'; }
 gates
 form
 own=$'written_files=refuse\nshared=pages/'
@@ -13,12 +12,11 @@ version v1
 launch v1
 home=$(place)
 must 0 sv 1 run shop --nodes "n$home" -- sh -c 'date >pages/start.txt' </dev/null
-await "the app does not become sticky" not is_free
 note="all replicas of shop stay on n$home.*disposable.*sticky=false"
 ends_with 0 "$note" sv 1 scale shop:web=2
 ends_with 0 "$note" sv 1 rebalance
 version v1 '' replicas=2
-ends_with 0 "start.txt.*$note" ship 1 v1
+ends_with 0 "$note" ship 1 v1
 own+=$'\ndisposable=pages/'
 version v1 '' replicas=2
 must 0 ship 1 v1

@@ -10,7 +10,7 @@ declare said
 nodes=3
 gates
 form
-own=$'shared=pages/,geo/\ndisposable=pages/\nwritten_files=refuse\nprepare=./bin/install'
+own=$'shared=pages/,geo/\ndisposable=pages/\nsticky=false\nwritten_files=refuse\nprepare=./bin/install'
 version v1
 script v1/bin/sql 'exec python3 -c "import sqlite3, sys; sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])" "$@"'
 row="'create table if not exists t (x); insert into t values (1)'"

@@ -1,12 +1,12 @@
 #!/bin/bash
-# A released app file has no written_files. A deploy and a drain name the plain files that they leave behind, and continue.
+# With written_files=warn, a deploy and a drain name the plain files that they leave behind, and continue.
 # A database elsewhere in the app's path is a problem, and refuses a deploy to another node until it is disposable.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=2
 gates
 form
-version v1
+own=written_files=warn version v1
 launch v1
 date >"$(seat HOME)/flows.json"
 must 0 sv 1 run shop -- touch photo </dev/null
@@ -22,8 +22,8 @@ ends_with 1 'not drained.*top.db' sv 1 drain "n$(other "$first")"
 must 0 sv 1 drain "n$first"
 must 0 sv 1 start shop
 must 0 sv 1 undrain "n$first"
-own="nodes=n$first" version v2
+own="nodes=n$first"$'\nwritten_files=warn' version v2
 ends_with 1 'without the SQLite database .*/top.db.*disposable=/top.db ' ship 1 v2
-own="nodes=n$first"$'\ndisposable=/top.db' version v2
+own="nodes=n$first"$'\nwritten_files=warn\ndisposable=/top.db' version v2
 must 0 ship 1 v2
 right "plain files get warnings, and the database a refusal"

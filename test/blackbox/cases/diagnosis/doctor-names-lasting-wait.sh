@@ -18,7 +18,7 @@ sleep 42
 for n in 1 2; do
 	said=$(at $n doctor)
 	echo "$said"
-	[ "$(grep -c 'waits for base:ledger' <<<"$said")" = 1 ] || wrong "doctor on n$n does not name the wait once"
+	[ "$(grep -c '^warning.*waits for base:ledger' <<<"$said")" = 1 ] || wrong "doctor on n$n does not name the wait once"
 	grep -iE 'warning' -A1 <<<"$said" | grep -q 'waits for base:ledger.*holds up shop:web' ||
 		wrong "doctor on n$n has no warning for both programs"
 	[[ $said == *'supervisorctl why base:ledger'* ]] || wrong "doctor on n$n does not advise why"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The host of a whole application dies, and the failover waits for the migration. doctor and apps must name that wait
-# once for both programs, and must advise no start.
+# in the error of each program, which is the text of its alert, and must advise no start.
 # weight: 1
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../starts.bash"
@@ -14,20 +14,19 @@ hold migrate
 crash 3
 soon happened 'start migrate n2' || untried "the failover does not repeat the migration: $(events)"
 
-names_wait_once() {
+names_wait() {
 	said=$(at "$@")
-	[ "$(grep -c 'waits for shop:migrate.*holds up shop:' <<<"$said")" = 1 ]
+	[ "$(grep -cE 'shop:(api|mail).*its node is lost.*waits for shop:migrate' <<<"$said")" = 2 ]
 }
 for n in 1 2; do
 	soon sees $n RUNNING shop:migrate || untried "n$n does not see the migration"
-	soon names_wait_once $n doctor || wrong "doctor on n$n does not name the wait: $said"
+	soon names_wait $n doctor || wrong "doctor on n$n does not name the wait: $said"
 	echo "$said"
-	[ "$(grep -c 'waits for shop:migrate' <<<"$said")" = 1 ] || wrong "doctor on n$n repeats the wait"
 	grep -qE 'supervisorctl (re)?start' <<<"$said" && wrong "doctor on n$n advises a start during the failover"
 done
-soon names_wait_once 1 apps shop || wrong "apps does not name the wait: $said"
+soon names_wait 1 apps shop || wrong "apps does not name the wait: $said"
 echo "$said"
 release migrate
 soon sees 1 RUNNING shop:api shop:mail || timed_out "shop does not fail over: $(events)"
-[[ $(at 1 doctor) != *'waits for shop:migrate'* ]] || wrong "the warning stays"
+[[ $(at 1 doctor) != *'waits for shop:migrate'* ]] || wrong "the errors stay"
 right "doctor and apps name the step that the failover waits for"

@@ -14,7 +14,7 @@ page() {
 says() { grep -q "$1" <<<"$said" || wrong "deploy does not say '$1': $said"; }
 page broken 500 ready_timeout=10
 page still 500 ready_timeout=10
-page api 404
+page closed 403
 page login 302
 page slow "502 if next(turns) < 8 else 500 if os.path.exists(D + '/flags/outage') else 200"
 page outage "500 if os.path.exists(D + '/flags/outage') else 200" ready_timeout=10
@@ -25,8 +25,8 @@ says "http://$shop gives status 500; see supervisorctl logs shop:web"
 ends_with 1 'version 2 of shop is in use' ship 1 still
 says 'status 500 (previous version: status 500)'
 must 0 ship 1 login
-must 0 ship 1 api
-says 'warning: .*status 404 (previous version: status 302)'
+must 0 ship 1 closed
+says 'warning: .*status 403 (previous version: status 302)'
 must 0 ship 1 slow
 says 'no requests'
 expect "the slow starter" ' 200' ask 1 /

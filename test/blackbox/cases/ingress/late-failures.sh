@@ -22,6 +22,6 @@ touch "$d"/flags/late{1..5}
 await "the failures start no second look" grep -q 'waiting for a second look at shop:web' "$d/behind"
 while sleep 0.2; do ask 1 '/hold/late[1-5]'; done >/dev/null &
 joined 1
-grep -qE '[0-9]+ of [0-9]+ requests failed.*second look.*/hold/late1' <<<"$said" || wrong "the failure does not count the requests: $said"
+grep -qE '[0-9]+ of [0-9]+ requests failed.*second look.*GET /hold/\.\.\.: status 500' <<<"$said" || wrong "the failure does not count the requests: $said"
 await "the old version is not back" runs web 1 v1
 right "repeated failures after the soak withdrew the version"

@@ -12,7 +12,7 @@ form
 launch v1
 expect "the app does not serve" ' 200' ask 1 /
 while sleep 0.5; do ask 1 '/hold/database?token=private' -m 5 >/dev/null & done &
-noticed() { sleep 1 && doctor_names 1 'GET /hold/database: abandoned'; }
+noticed() { sleep 1 && doctor_names 1 'GET /hold/...: abandoned'; }
 await $((40 + PATIENCE)) "doctor does not name the requests that hang" noticed
 now "apps hides the failures" told 1 'shop["state"] == "degraded" and web["traffic"]["failed"] >= 5'
 must 0 sv 1 why shop

@@ -20,6 +20,6 @@ await "the last soak does not begin" grep -q 'to answer the open requests' "$d/b
 ask 1 '/status/501/{xmlrpc,login,shell,info,admin,setup}.php' -d x >/dev/null
 release new ' 200'
 joined 0
-grep -q 'warning: .*second look.*POST /status/501/admin.php' <<<"$said" || wrong "no warning names the paths: $said"
+grep -q 'warning: .*second look.*POST /status/\.\.\.: status 501' <<<"$said" || wrong "no warning names the paths: $said"
 expect "the new version does not serve" 'v2 n1 200' ask 1 /
 right "the good version is in use"

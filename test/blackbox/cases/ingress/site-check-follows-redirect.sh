@@ -1,16 +1,18 @@
 #!/bin/bash
 # The front page redirects to /login, and a migration makes that page give 500 in both versions. The deploy fails, also
-# when it is repeated. It advises no ready_check, because the page has served. A redirect to status 503 passes.
+# when it is repeated. It advises no ready_check, because the page has served. A redirect to status 503 fails a
+# first deploy, and is maintenance mode later.
 # needs: root curl ip ss unshare
 # weight: 4
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1
+version hasty '' ready_timeout=6
 version v1 '' ready_timeout=8
 own="prepare_once=touch $d/flags/500" version v2 '' ready_timeout=8
 redirect="if page == '': return self.head(302, 'Location: /login', 'Content-Length: 0')"
 fail="if bad := [s for s in (503, 500) if os.path.exists(f'{D}/flags/{s}')]: return self.answer(bad[0])"
-sed -i "s|^\( *\)if page == 'hold': wait|\1$redirect\n\1$fail\n&|" "$d"/v[12]/bin/web
+sed -i "s|^\( *\)if page == 'hold': wait|\1$redirect\n\1$fail\n&|" "$d"/{hasty,v1,v2}/bin/web
 problem='its front page does not serve'
 fails_without_advice() {
 	ends_with 1 'the site does not serve.*status 500' "$@"
@@ -18,6 +20,9 @@ fails_without_advice() {
 }
 gates
 form
+touch "$d/flags/503"
+ends_with 1 'the site does not serve.*status 503' ship 1 hasty
+rm "$d/flags/503"
 launch v1
 expect "version 1" 'v1 n1 200' ask 1 / -L
 fails_without_advice ship 1 v2

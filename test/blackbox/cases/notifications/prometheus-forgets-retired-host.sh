@@ -1,5 +1,5 @@
 #!/bin/bash
-# A site retires a host as the manual says, with remove-node and revoke. The shipped Prometheus rules must call no node
+# A site retires a host with revoke, and after its return with remove-node. The shipped Prometheus rules must call no node
 # lost, also while Prometheus still scrapes that host, and after a restart.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../prometheus.bash"
@@ -37,19 +37,19 @@ stays_quiet() {
 ends_with 0 '' "$SUPERVISORD" cluster init -c "$d/1/s.conf" --yes
 start 1
 soon operates 1 1 || untried "n1 does not start"
-ends_with 0 '' "$SUPERVISORD" join "$(on 1 join-token | tail -n 1)" -c "$d/2/s.conf" --yes
-start 2
-soon operates 1 2 || untried "n2 does not join"
-soon operates 2 2 || untried "n2 does not join"
-
-for command in remove-node revoke; do
+for command in revoke remove-node; do
+	ends_with 0 '' "$SUPERVISORD" join "$(on 1 join-token | tail -n 1)" -c "$d/2/s.conf" --yes
+	start 2
+	soon operates 1 2 || untried "n2 does not join"
+	soon operates 2 2 || untried "n2 does not join"
 	ends_with 0 '' on 1 $command n2
 	soon stays_quiet 1 2 || wrong "after $command, these alerts fire: $alerts"
+	on 2 shutdown >/dev/null
+	on 1 shutdown >/dev/null
+	wait "$node1" "$node2"
+	start 1
+	soon operates 1 1 || untried "n1 does not restart"
+	[ $command != revoke ] || soon counts_revoked_node || wrong "after a restart, n1 does not count the revoked node"
+	soon stays_quiet 1 || wrong "after $command and a restart, these alerts fire: $alerts"
 done
-on 2 shutdown >/dev/null
-on 1 shutdown >/dev/null
-wait "$node1" "$node2"
-start 1
-soon counts_revoked_node || wrong "after a restart, n1 does not count the revoked node"
-soon stays_quiet 1 || wrong "after a restart, these alerts fire: $alerts"
 right "the retired host raises no alert"

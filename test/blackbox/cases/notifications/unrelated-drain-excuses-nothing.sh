@@ -1,6 +1,7 @@
 #!/bin/bash
 # n3 is drained, but has nothing to do with db. db cannot start on its only node n1, which lacks the capacity. That should
 # be an error of doctor, and raise an alert.
+# weight: 4
 . "$(dirname "$0")/../lib.bash"
 port=43440 nodes=3
 pinned() {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Raspberry Pi OS boots with cgroup_disable=memory. A program has memory_max and pids_max. It should still get the limit
+# Raspberry Pi OS boots with cgroup_disable=memory. A program has memory_high and pids_max. It should still get the limit
 # that the kernel has, and "doctor" and "why" should name the other one. The cgroups are plain files in a mount namespace
 # of the daemon.
 # needs: root unshare
@@ -12,6 +12,7 @@ echo "cpuset cpu io pids" >"$d/cgroup/cgroup.controllers"
 conf <<X
 [program:web]
 command=sleep 1000
+memory_high=40MB
 memory_max=50MB
 pids_max=20
 X
@@ -19,7 +20,7 @@ unshare -mC sh -c 'mount --bind "$1/cgroup" "$2" && exec "$3" -n -c "$1/s.conf"'
 daemons+=($!)
 reach web RUNNING
 grep -qs '^20' "$d"/cgroup/*/pids.max || wrong "web runs without pids.max, which the system has"
-ctl doctor | grep -q 'without memory_max, because' || wrong "doctor says: $(ctl doctor)"
-ctl why web | grep -q 'without memory_max, because' || wrong "why says: $(ctl why web)"
-grep -q 'WARN programs run without memory_max: ' "$d/d.log" || wrong "the log says: $(grep WARN "$d/d.log")"
-right "web has its pids.max, and doctor, why and the log name memory_max"
+ctl doctor | grep -q 'without memory_high, because' || wrong "doctor says: $(ctl doctor)"
+ctl why web | grep -q 'without memory_high, because' || wrong "why says: $(ctl why web)"
+grep -q 'WARN programs have no cgroup for memory_max and memory_high: ' "$d/d.log" || wrong "the log says: $(grep WARN "$d/d.log")"
+right "web has its pids.max, and doctor, why and the log name memory_high"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Behind nginx with auth_request, people have the role of their groups, and the history names them and their own addresses.
+# Without secret_file, the daemon starts, but the headers count for nothing.
 # needs: root unshare ip jq curl nginx
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../client.bash"
@@ -9,9 +10,18 @@ guarded 1
 own 1 "${proxy_login[@]}" "read=*"
 boot 1
 running 1
-sso $((port + 5))
 front=http://127.0.0.1:$((port + 5))/supervisor
 back=http://127.0.0.1:$((port + 1))/supervisor
+claim=(-H 'Remote-User: ann' -H 'Remote-Groups: ops')
+code=$(http --interface 127.0.0.2 "${claim[@]}" "$back/getState")
+[ "$code" = 401 ] || wrong "without secret_file, the headers get $code"
+said=$("$SUPERVISORD" check -c "$d/1/s.conf")
+grep -q '^error: .*secret_file' <<<"$said" || wrong "check reports no error: $(last "$said")"
+echo sesame >"$d/proxy.secret"
+own 1 "secret_file=$d/proxy.secret"
+said=$(on 1 reread) || untried "$(last "$said")"
+claim+=(-H 'Proxy-Secret: sesame')
+sso $((port + 5))
 by() {
 	local who=$1; shift
 	http --interface 127.0.0.7 -b "who=$who" "$@"
@@ -22,12 +32,12 @@ code=$(by guest "$front/getState")
 code=$(by guest -X POST "$front/stopProcess/p1")
 [ "$code" = 403 ] && runs 1 || wrong "a reader's stop gets $code"
 for from in 127.0.0.1 127.0.0.20 127.0.10.1; do
-	code=$(http --interface $from -H 'Remote-User: ann' -H 'Remote-Groups: ops' -H 'X-Forwarded-For: 127.0.0.2' -X POST "$back/stopProcess/p1")
+	code=$(http --interface $from "${claim[@]}" -H 'X-Forwarded-For: 127.0.0.2' -X POST "$back/stopProcess/p1")
 	[[ $code = 40[13] ]] && runs 1 || wrong "the header counts from $from, which is not trusted: $code"
 done
 code=$(http --interface 127.0.0.2 "$back/getState")
 [ "$code" = 401 ] || wrong "the proxy's address gets $code without the header"
-code=$(http --interface 127.0.9.77 -H 'Remote-User: ann' -H 'Remote-Groups: ops' "$back/getState")
+code=$(http --interface 127.0.9.77 "${claim[@]}" "$back/getState")
 [ "$code" = 200 ] || wrong "a proxy in the trusted network gets $code"
 code=$(by dev -X POST "$front/reloadConfig")
 [ "$code" = 403 ] || wrong "an operator's reread gets $code"

@@ -1,13 +1,14 @@
 #!/bin/bash
-# A set has a program with rules, and the user has forgotten autostart=false. The plan must name autostart.
-# CONTROL=1 has autostart=false.
+# A set has a program with rules, and its section says autostart=true. The plan must name autostart.
+# CONTROL=1 omits that line.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../rollouts.bash"
 port=31220 nodes=2
 for n in 1 2; do fleet_node $n </dev/null; done
 mkdir "$d/set"
 echo "<root><application name='beat'><start_sequence>1</start_sequence><programs><program name='beat'><start_sequence>1</start_sequence></program></programs></application></root>" >"$d/set/rules.xml"
-printf '[program:beat]\ncommand=sleep 1000\n%s\n' "${CONTROL:+autostart=false}" >"$d/set/beat.conf"
+printf '[program:beat]\ncommand=sleep 1000\n' >"$d/set/beat.conf"
+[ -n "$CONTROL" ] || echo autostart=true >>"$d/set/beat.conf"
 cluster
 if [ -z "$CONTROL" ]; then
 	ends_with 3 'warning: n1, n2: the cluster manages beat, .*add autostart=false' at 1 apply --plan "$d/set"

@@ -20,7 +20,7 @@ advises() {
 mkdir programs
 
 job=('[program:report]' 'command=true' 'schedule=@daily')
-write "${job[@]}"
+write '[program:report]' 'command=sleep 1000'
 advises 'name it instead: apply programs/' apply --plan .
 advises 'name it instead: apply --set jobs programs/' apply --plan --set jobs .
 advises 'report: without replicas or rules.*replicas=1' apply --plan programs/

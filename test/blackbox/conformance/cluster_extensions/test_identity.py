@@ -131,7 +131,9 @@ class Identity(ClusterCase):
         wait_until(agreed, PATIENCE, "one Master")
 
     def test_2_certificates(self):
-        self.assertEqual([bool(file_of(n, "ca.key")) for n in C], [True, False, False])
+        wait_until(lambda: file_of(self.n2, "ca.key") or file_of(self.n3, "ca.key"), PATIENCE, "a second holder")
+        self.assertTrue(file_of(self.n1, "ca.key"))
+        self.assertEqual(sum(bool(file_of(n, "ca.key")) for n in C), 2)
         for n in C:
             self.assertEqual(os.stat(file_of(n, "node.key")).st_mode & 0o077, 0)
         context = ssl.create_default_context(cafile=file_of(self.n1, "ca.crt"))

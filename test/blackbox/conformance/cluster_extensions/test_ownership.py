@@ -32,14 +32,15 @@ class Keep(NetCase):
         self.check(partition_policy="KEEP")
 
     def test_without_quorum_there_is_nothing_new(self):
-        """No variables, no process beside the daemon and its programs."""
+        """No variables, and no process beside the daemon, its programs and one watchdog where web runs."""
         net = self.net(pulse("web"), alone("web"))
         run = net.wait_run("web")
         time.sleep(3)
         (run,) = net.running("web")
         self.assertEqual(("-", []), (run.token, run.leases))
         for node in net:
-            self.assertEqual(sorted(node.pids("programs")), sorted(node.pids()))
+            others = set(node.pids()) - set(node.pids("programs"))
+            self.assertEqual(int(run.pid in node.pids()), len(others))
 
     def test_without_quorum_nobody_owns_anything(self):
         net = self.net(pulse("web"), alone("web"))

@@ -221,8 +221,8 @@ class Wishes(Crashes):
         time.sleep(1)
         self.assertEqual([d.state(n) for n in ("stopped", "never")], ["STOPPED", "STOPPED"])
 
-    def test_without_it_autostart_decides(self):
+    def test_without_it_only_stops_are_kept(self):
         d = self.after("")
-        d.wait_state("stopped", "RUNNING")
         d.wait_state("started", "STOPPED")
-        self.assertEqual(d.state("never"), "STOPPED")
+        time.sleep(1)
+        self.assertEqual([d.state(n) for n in ("stopped", "never")], ["STOPPED", "STOPPED"])

@@ -13,6 +13,8 @@ LEAD = 10
 LONGEST_DELAY = 180
 # The effects of an event, such as a failover or the wait for a lease, may last for so long after its end.
 AFTERMATH = 30
+# The loss of a host must last for so long before it raises an alert.
+HOST_DELAY = 30
 
 
 def _period(alert: Alert) -> tuple[float, float]:
@@ -43,16 +45,29 @@ def find_falsehood(alert: Alert, program: str, journal: Journal, lives: list[Lif
         own = [life for life in lives if life.program == program or not program]
         has_overlap = any(a is not b and a.name == b.name and a.is_alive_at(b.began) for a in own for b in own)
         return "" if has_overlap else "it has never run twice"
+    if "No resource available" in alert.summary and _precedes_alert_about_host(alert, program, journal):
+        return "its host has only just been lost"
     if program:
         return "" if _was_down(alert, program, journal, lives) else "it was running all the time"
     if alert.key.startswith("node/"):
         node = alert.key.partition("/")[2]
-        return "" if any(each.host == node for each in journal.absences_during(start, end)) else f"{node} was present"
+        was_absent = any(each.host == node for each in journal.absences_during(start, end))
+        is_true = was_absent or ("is flapping" in alert.summary and journal.excuses_flapping_node(node))
+        return "" if is_true else f"{node} was present"
     if alert.check == "deploy":
         return "" if _has_failed_apply(journal, start - AFTERMATH, end) else "no roll-out has failed"
     if alert.check == "majority":
         return "" if journal.fewest_present(start - AFTERMATH, end) < 2 else "two hosts were present all the time"
     return "" if absences else "no other host was absent"
+
+
+def _precedes_alert_about_host(alert: Alert, program: str, journal: Journal) -> bool:
+    """Reports whether the hosts of a program have been absent for too short a time to raise an alert themselves."""
+    start, end = _period(alert)
+    hosts = allowed_hosts(program, journal.features)
+    recent = [each for each in journal.absences_during(start, end) if each.host in hosts]
+    is_drained = any(event.action == "drain" and event.began < end for event in journal.events)
+    return bool(recent) and not is_drained and all(end - each.began < HOST_DELAY for each in recent)
 
 
 def _was_down(alert: Alert, program: str, journal: Journal, lives: list[Life]) -> bool:

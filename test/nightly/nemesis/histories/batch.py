@@ -15,7 +15,7 @@ from .outcome import FAILED, UNDECIDED, Finding, Outcome, decode
 from .script import Script
 
 ROOT = Path(__file__).resolve().parents[4]
-LAST_RELEASE = "ac2bbf4d7"
+LAST_RELEASE = "c6bc151f9"
 EXIT_SKIPPED = 77
 
 # A history mostly waits, but its set-up keeps a core busy for a moment. So the set-ups are spread out.
@@ -98,7 +98,7 @@ class Stage:
         for build in (release, new, release):
             if not kinds:
                 break
-            outcome = self.play(script if build is new else script.without_upgrade(), build)
+            outcome = self.play(script if build is new else script.for_release(), build)
             if outcome.verdict == UNDECIDED:
                 return None
             kinds = kinds & outcome.kinds if build is new else kinds - outcome.kinds

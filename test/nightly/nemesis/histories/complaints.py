@@ -5,7 +5,7 @@ from .journal import Problem, program_of
 from .rest import Rest
 from .script import HOSTS
 from .sets import MANAGED, STEPS, allowed_hosts, failure_strategy
-from .wishes import DB, JOB, PLAIN, Unit
+from .wishes import DB, JOB, PLAIN, STOP, Unit
 
 # These checks say that a process is down or waits.
 GAP_CHECKS = ("fatal", "exited", "missing", "needs", "degraded", "placement", "unstable")
@@ -19,22 +19,22 @@ def is_justified(problem: Problem, rest: Rest) -> bool:
         return True
     if problem.check in GAP_CHECKS and _has_gap(program, rest):
         return True
-    if problem.check == "fatal" and _has_given_up(program, rest):
+    if problem.check == "fatal" and _has_given_up(program, rest) and not _is_stopped_by_name(program, rest):
         return journal.allow(Exempt.FATAL_STAYS_DOWN)
-    if problem.check == "stopped":
+    if problem.check == "stopped" and journal.hosts_on_release:  # Only release 0.7 has this check.
         return any(
             is_about(problem, unit) and not rest.copies(unit) and any(map(rest.wishes.has_outlived_daemon, stops))
             for unit, stops in rest.wishes.possible_stops_of_all.items()
         )
     if problem.check in ("flapping", "unstable"):
         has_failed = any(life.has_failed and life.program == program for life in rest.all_lives)
-        # The absence of a host can end a lease, and can make the strategy restart a managed program.
+        # The absence of a host can end a lease. Release 0.7 also counts the restarts of a strategy.
         follows_strategy = program in (*MANAGED, *STEPS) and failure_strategy(journal.features) != "CONTINUE"
-        follows_absences = len(journal.absences) >= 3 and (follows_strategy or "losing its lease" in problem.text)
+        is_counted = "losing its lease" in problem.text or (follows_strategy and bool(journal.hosts_on_release))
+        follows_absences = len(journal.absences) >= 3 and is_counted
         return (has_failed or follows_absences) and journal.allow(Exempt.FLAPPING_LASTS)
     if problem.check == "lost":
-        losses = [each for each in journal.absences if each.host == problem.name and not each.is_planned]
-        return len(losses) >= 3 and journal.allow(Exempt.NODE_LOST_REPEATEDLY)
+        return journal.excuses_flapping_node(problem.name)
     if problem.check == "missed":
         return not rest.copies(JOB) and bool(journal.absences) and journal.allow(Exempt.MISSED_RUN_LASTS)
     if problem.check in ("drained", "majority"):
@@ -60,11 +60,20 @@ def is_about(problem: Problem, unit: Unit) -> bool:
 
 
 def _has_given_up(program: str, rest: Rest) -> bool:
-    """Reports whether the last process of a program has crashed. A later stop does not undo that failure."""
+    """Reports whether the last process of a program has crashed."""
     lives = [life for life in rest.all_lives if life.program == program]
     # Each host has its own process of a plain program.
     series = [[life for life in lives if life.host == host] for host in HOSTS] if program in PLAIN else [lives]
     return any(max(each, key=lambda life: life.began).has_failed for each in series if each)
+
+
+def _is_stopped_by_name(program: str, rest: Rest) -> bool:
+    """Reports whether users have stopped every process of a program. "stop all" leaves out what has failed."""
+    units = [unit for unit in rest.units() if unit.program == program]
+    commands = [rest.wishes.last_commands.get(unit) for unit in units]
+    is_named = all(command and command.action == "stop" and command.name != "all" for command in commands)
+    is_stopped = all(rest.wishes.states[unit] == {STOP} for unit in units)
+    return bool(units) and is_named and is_stopped and not rest.journal.hosts_on_release
 
 
 def _has_gap(program: str, rest: Rest) -> bool:

@@ -8,7 +8,7 @@ from enum import Enum
 from pathlib import Path
 
 RULES = "programs/rules.md"
-REPLICAS = "programs/replicas.md"
+COMMANDS = "programs/start-stop.md"
 ORDER = "programs/order-and-health.md"
 FAILURES = "cluster/failures.md"
 DEPLOYS = "apps/deploys.md"
@@ -24,33 +24,29 @@ class Exempt(Enum):
         "If you start the daemon without `restore_state=true`, it forgets these commands",
     )
     MANAGED_STOP_ENDS_WITH_CLUSTER = (
-        RULES,
-        "By default, the cluster forgets your starts and stops when all nodes restart",
+        COMMANDS,
+        "By default, the cluster forgets your starts and stops of programs with rules when all nodes restart",
     )
     OUTDATED_NODE_BOOTS_ALONE = (
-        RULES,
+        COMMANDS,
         "A node that was down during your command, and then boots alone, acts on its outdated state.",
     )
-    STOP_MISSES_SILENT_NODE = (
-        RULES,
-        "If the process still runs there when the node returns, the cluster forgets the stop.",
-    )
+    STOP_ON_ONE_NODE_SPARES_ORIGINAL = (COMMANDS, "mean only the copy on one node, so they can stop a duplicate")
     CANCELLED_START_ENDS_SEQUENCE = (
-        RULES,
+        COMMANDS,
         "If you cancel the start of a `required` process, the rest of its start sequence is cancelled too.",
     )
-    FAILED_PROGRAM_GETS_ANOTHER_TRY = (RULES, "therefore gets one more try, but a failed step does not")
-    STOP_ALL_CANCELS_NO_START = (RULES, "`stop all` stops only what runs on the connected node, and cancels no start.")
-    ALL_REACHES_JOB = ("programs/jobs.md", "`stop` and `start` apply to the schedule on all nodes")
+    STOP_ALL_MOVES_PENDING_START = (COMMANDS, "A start that is pending goes to another node")
+    ALL_REACHES_JOB = (COMMANDS, "`stop` and `start` apply to the schedule on all nodes")
     START_STARTS_DEPENDENCIES = (ORDER, "the daemon also starts its dependencies")
-    ADDED_PROGRAM_MAY_REMEMBER = (REPLICAS, "It stays stopped even if you remove its program and add it again.")
+    ADDED_PROGRAM_MAY_REMEMBER = (COMMANDS, "A replica stays stopped even if you remove its program and add it again")
     BOTH_SIDES_ACCEPT_COMMANDS = (
-        DEPLOYS,
+        "programs/roll-outs.md",
         "Both sides of a split accept commands, and the later command wins when they reconnect.",
     )
     RUNNING_APPLICATION_IS_NOT_STARTED = (
-        "cluster/upgrades.md",
-        "the application is already running, even without its optional programs",
+        "migrate/differences.md",
+        "`start_application` of a running application, even without its optional programs",
     )
     UNTESTED_VERSION_PASSES = (DEPLOYS, "A roll-out does not test jobs, stopped or PENDING replicas")
 
@@ -63,11 +59,11 @@ class Exempt(Enum):
         FAILURES,
         "If a user or `autostart` has started the copies, the cluster enters the state CONCILIATION",
     )
-    ALL_BYPASSES_RULES = (RULES, "**Some starts bypass the rules**: `start --nodes NODE`, the name `all`")
+    ALL_BYPASSES_RULES = (COMMANDS, "**These starts bypass the rules**")
 
     # These exceptions let a command disturb other processes, or fail on a calm site.
     STRATEGY_RESTARTS_APPLICATION = (RULES, "stops the application, and starts it again in order")
-    REMOVAL_DELAYS_DEPENDENCY = (DEPLOYS, "Without a handover, no dependency starts early.")
+    REMOVAL_DELAYS_DEPENDENCY = ("programs/sets.md", "In any other case, no dependency starts early")
     DRAIN_LEAVES_PINNED_PROGRAM = (
         "cluster/nodes.md",
         "If a program [cannot move](#programs-that-a-drain-leaves-in-place), the command says why and exits with 1.",
@@ -75,8 +71,8 @@ class Exempt(Enum):
 
     # This exception lets a command succeed without its whole effect.
     ONLY_REQUIRED_PROGRAMS_COUNT = (
-        RULES,
-        "They exit with 0 if both of these conditions hold, and otherwise with 1: - Every required program is running",
+        COMMANDS,
+        "exit with 0 if every required program is running or has finished",
     )
 
     # These exceptions let doctor or an alert speak although all is well, or although the cause was planned.

@@ -3,7 +3,7 @@
 import random
 from dataclasses import replace
 
-from .script import ABSENCES, HOSTS, Line, Script
+from .script import ABSENCES, HOSTS, NEW_FEATURES, Line, Script
 
 # Each feature is in a set with this probability.
 FEATURE_SHARES = {
@@ -154,6 +154,7 @@ def generate(seed: int) -> Script:
     features = author.draw_features()
     for _ in range(author.dice.randint(6, 10)):
         author.add_event()
+    features |= {feature for feature in sorted(NEW_FEATURES, reverse=True) if author.dice.random() < 0.5}
     return Script(features=features, lines=tuple(author.lines))
 
 
@@ -174,4 +175,4 @@ def add_upgrades(script: Script, seed: int) -> Script:
     positions = sorted(dice.choices(calm_positions[:3], k=len(HOSTS)))
     for position, host in reversed(list(zip(positions, HOSTS))):
         lines.insert(position, Line(host=host, words=("upgrade",)))
-    return Script(features=script.features, lines=tuple(lines), starts_on_release=True)
+    return Script(features=script.features - NEW_FEATURES, lines=tuple(lines), starts_on_release=True)

@@ -11,6 +11,8 @@ from .script import HOSTS, Line
 from .sets import Version
 
 PROCESS_VERBS = ("start", "stop", "restart")
+# In the output of an event, these words and a flag separate a refusal from the second attempt.
+REPEATED = "the operator adds"
 
 
 @dataclass
@@ -22,6 +24,7 @@ class Event:
     alive_before: list[Life]
     is_on_calm_site: bool = False  # Everything ran on three hosts that were not drained, and nothing else happened.
     is_on_old_node: bool = False  # The host that got the command had not been upgraded yet.
+    is_beside_old_node: bool = False  # Any host had not been upgraded yet.
     version: Version | None = None  # the content of the folder that `apply` gets
     ended: float = math.inf
     alive_after: list[Life] = field(default_factory=list)
@@ -86,6 +89,15 @@ class Problem(NamedTuple):
         return word in f"{self.name} {self.text}"
 
 
+class Wait(NamedTuple):
+    """A call of `wait` without names."""
+
+    began: float
+    ended: float
+    status: int
+    output: str
+
+
 def program_of(name: str) -> str:
     """Returns the program of a name such as worker:worker_1, shop:db or billing2. For shop:*, it returns the group."""
     last = name.removesuffix(":*").rpartition(":")[2]
@@ -109,6 +121,11 @@ class Journal:
 
     def absences_during(self, start: float, end: float) -> list[Absence]:
         return [absence for absence in self.absences if absence.touches(start, end)]
+
+    def excuses_flapping_node(self, host: str) -> bool:
+        """Reports whether a host was lost often enough for a warning that outlasts its return."""
+        losses = [absence for absence in self.absences if absence.host == host and not absence.is_planned]
+        return len(losses) >= 3 and self.allow(Exempt.NODE_LOST_REPEATEDLY)
 
     def present_at(self, moment: float) -> list[str]:
         """Returns the hosts that had a daemon and a link."""

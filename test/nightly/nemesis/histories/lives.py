@@ -10,13 +10,15 @@ from pathlib import Path
 
 from network import send
 
+from .sets import LAUNCHER, PREPARATION
+
 # Usage: program PROGRAM EDITION KIND
 #
 # An exclusive program locks a file that is named after PROGRAM, so the lock also covers a renamed successor. The
 # database takes a while to stop, so that other events can fall into a restart.
 PROGRAM = """#!/bin/sh
 folder=$(dirname "$0") program=$1 edition=$2 kind=$3
-note() { echo "$(date +%s.%N) $1 $$ $program $SUPERVISOR_PROCESS_NAME $PROBE_HOST $edition" >>"$folder/ledger"; }
+note() { echo "$(date +%s.%N) $1 $$ ${MAIN_PID:-$$} $program ${SUPERVISOR_PROCESS_NAME:-$program} $PROBE_HOST $edition" >>"$folder/ledger"; }
 fail() { note fail; echo "$program has crashed" >&2; exit 1; }
 stop() { [ "$program" != db ] || sleep 1.5 9>&-; note end; exit 0; }
 trap fail USR1
@@ -34,6 +36,14 @@ step) sleep 1; note done ;;
 esac
 """
 
+# Usage: launch COMMAND...
+#
+# The last line keeps the shell from replacing itself with the command.
+LAUNCH = """#!/bin/sh
+MAIN_PID=$$ "$@"
+exit
+"""
+
 
 @dataclass
 class Life:
@@ -44,6 +54,7 @@ class Life:
     host: str
     edition: str
     pid: int
+    main_pid: int  # the child of the daemon, which is the start script if there is one
     began: float
     ended: float = math.inf
     has_failed: bool = False
@@ -73,6 +84,8 @@ class Ledger:
         self.script = folder / "program"
         self.script.write_text(PROGRAM)
         self.script.chmod(0o755)
+        (folder / LAUNCHER).write_text(LAUNCH)
+        (folder / LAUNCHER).chmod(0o755)
         os.mkfifo(folder / "never")
         (folder / "ledger").touch()
         self._notes = open(folder / "ledger")
@@ -87,13 +100,21 @@ class Ledger:
             time.sleep(0.25)
 
     def _add_note(self, note: str) -> None:
-        moment, kind, pid, program, name, host, edition = note.split()
+        moment, kind, pid, main_pid, program, name, host, edition = note.split()
         if kind == "twice":
             self._overlaps.append(f"{name} began on {host} while another copy or its predecessor ran")
             return
         life = next((each for each in reversed(self._lives) if each.pid == int(pid)), None)
         if life is None or kind == "begin":
-            life = Life(program=program, name=name, host=host, edition=edition, pid=int(pid), began=float(moment))
+            life = Life(
+                program=program,
+                name=name,
+                host=host,
+                edition=edition,
+                pid=int(pid),
+                main_pid=int(main_pid),
+                began=float(moment),
+            )
             self._lives.append(life)
         if kind != "begin":
             life.ended = float(moment)
@@ -101,14 +122,16 @@ class Ledger:
             life.has_succeeded = kind == "done"
 
     def lives(self, program: str = "") -> list[Life]:
-        """Returns all lives so far, or those of one program, oldest first."""
+        """Returns the lives of one program, or else of all supervised programs, oldest first."""
         with self._lock:
             for note in self._notes.readlines():
                 self._add_note(note)
             for life in self._lives:
                 if life.ended == math.inf and not _exists(life.pid):
                     life.ended = time.time()
-            return [life for life in self._lives if program in ("", life.program)]
+            if program:
+                return [life for life in self._lives if life.program == program]
+            return [life for life in self._lives if life.program != PREPARATION]
 
     def alive(self, program: str = "") -> list[Life]:
         """Returns the processes that run now, except the brief runs of the job."""

@@ -92,6 +92,8 @@ class Session:
 
     def judge(self, name: str, script: Script) -> Result:
         logs = self.args.logs and self.args.logs.resolve() / name
+        if self.args.on == "release":
+            script = script.for_release()
         outcome = self.stage.play(script, self.build, str(logs or ""))
         if logs:
             logs.mkdir(parents=True, exist_ok=True)

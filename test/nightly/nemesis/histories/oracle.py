@@ -1,6 +1,6 @@
-"""The ten sentences that judge a history. Each has one function, which yields its violations.
+"""The twelve sentences that judge a history. Each has one function, which yields its violations.
 
-Sentences 1 to 4 judge the site at rest. Sentences 6, 7 and 10 judge each event, and the others the whole history.
+Sentences 1 to 4 and 11 judge the site at rest. Sentences 6, 7 and 10 judge each event, and the others the whole history.
 """
 
 import math
@@ -10,16 +10,18 @@ from collections.abc import Iterator
 from .alerts import find_falsehood, is_planned
 from .complaints import is_about, is_justified
 from .exceptions import Exempt
-from .journal import PROCESS_VERBS, Event, Journal, Problem, program_of
+from .journal import PROCESS_VERBS, REPEATED, Event, Journal, Problem, Wait, program_of
 from .lives import Life
 from .outages import find_outages, is_reported
 from .outcome import Finding
 from .rest import Rest
 from .script import HOSTS
-from .sets import BROKEN, DEPENDENTS, JOB_PERIOD, MANAGED, STEPS, allowed_hosts, failure_strategy
+from .sets import BROKEN, DEPENDENTS, JOB_PERIOD, MANAGED, STEPS, allowed_hosts, failure_strategy, preparation_edition
 from .wishes import API, DB, JOB, PLAIN, RUN, STOP, Unit, Wishes, unit_of
 
 EXIT_TIMED_OUT = 124
+# A roll-out without a client reaches its prepare_once within so many seconds.
+ROLLOUT_LIMIT = 60
 
 
 def check_processes(rest: Rest) -> Iterator[Finding]:
@@ -41,12 +43,15 @@ def check_processes(rest: Rest) -> Iterator[Finding]:
         copies = rest.copies(unit)
         if len(copies) > 1 and not (unit in rest.wishes.may_conflict and journal.allow(Exempt.USER_STARTS_SECOND_COPY)):
             yield Finding(1, f"{unit.program} runs twice", ", ".join(map(str, copies)))
+    for life in rest.orphans():
+        has_successor = bool(rest.copies(unit_of(life)))
+        if has_successor and not (journal.hosts_on_release and journal.allow(Exempt.OLD_NODE_LACKS_PROTECTIONS)):
+            yield Finding(1, f"{life.program} runs twice after its daemon was killed", str(life))
 
 
 def check_gaps(rest: Rest, problems: list[Problem] | None) -> Iterator[Finding]:
     """2. Only a stopped dependency or a drained or absent host excuses a gap, and doctor must name it.
 
-    doctor must also name the jobs and replicas that `stop all` keeps stopped after a reboot of its host.
     If problems is None, only the first half is checked.
     """
     unavailable = rest.wishes.drained | (set(HOSTS) - set(rest.present))
@@ -62,11 +67,6 @@ def check_gaps(rest: Rest, problems: list[Problem] | None) -> Iterator[Finding]:
             yield Finding(
                 2, f"doctor hides that {unit.program} is down", f"it lists {[each.text for each in problems]}"
             )
-    if problems is None or len(rest.present) < len(HOSTS):
-        return
-    for unit, stop in rest.wishes.forgotten_stops().items():
-        if unit in rest.units() and not any(each.check == "stopped" and is_about(each, unit) for each in problems):
-            yield Finding(2, f"doctor hides that {unit.program} stays stopped", f"{unit}, after {stop} and a reboot")
 
 
 def check_collateral(rest: Rest, events: list[Event]) -> Iterator[Finding]:
@@ -86,7 +86,9 @@ def check_reports(rest: Rest, problems: list[Problem], listed: dict[str, set[tup
         if not is_justified(problem, rest):
             yield Finding(4, f"doctor falsely reports {problem.check}", f"{problem.name}: {problem.text}")
     for host, running in listed.items():
-        recorded = {(life.name, life.pid) for life in rest.services() if life.host == host and unit_of(life) != JOB}
+        recorded = {
+            (life.name, life.main_pid) for life in rest.services() if life.host == host and unit_of(life) != JOB
+        }
         if running != recorded:
             yield Finding(4, "status disagrees with the ledger", f"on {host}, they differ in {running ^ recorded}")
 
@@ -223,7 +225,7 @@ def find_disturbed(rest: Rest, event: Event) -> list[Life]:
     disturbed = [life for life in event.alive_before if life.ended < math.inf and life not in touched]
     if not may_run_steps:
         steps = [life for life in rest.all_lives if life.program in STEPS and life.began > event.began]
-        # A mount belongs to its host. Any other step may only be repeated with a warning that names it.
+        # A mount belongs to its host. Any other step may only be repeated after a refusal that names it.
         unannounced = [life for life in steps if life.program != "mount" and life.program not in event.output]
         lacks_warning = event.action == "drain" and event.is_on_old_node
         if unannounced and not (lacks_warning and journal.allow(Exempt.OLD_NODE_LACKS_PROTECTIONS)):
@@ -238,9 +240,13 @@ def find_disturbed(rest: Rest, event: Event) -> list[Life]:
 
 
 def check_once(journal: Journal, lives: list[Life], overlaps: list[str]) -> Iterator[Finding]:
-    """8. Exclusive programs never overlap, and jobs never run twice for one time."""
+    """8. Exclusive programs never overlap, a migration runs once at a time, and jobs never run twice for one time."""
     for overlap in overlaps:
         yield Finding(8, f"{program_of(overlap.split()[0])} overlaps itself", overlap)
+    migrations = [life for life in lives if life.program == "migrate"]
+    for first, second in zip(migrations, migrations[1:]):
+        if second.began < first.ended and not _may_migrate_twice(first, second, journal):
+            yield Finding(8, "the migration runs twice at a time", f"{first} and {second}")
     by_hand = [event for event in journal.events if event.action in ("start", "restart") and event.name == "backup"]
     runs = [
         life
@@ -251,6 +257,16 @@ def check_once(journal: Journal, lives: list[Life], overlaps: list[str]) -> Iter
         is_on_time = first.began % JOB_PERIOD < 1  # A late run belongs to an earlier time.
         if is_on_time and first.began // JOB_PERIOD == second.began // JOB_PERIOD:
             yield Finding(8, "the job runs twice for one time", f"{first} and {second}")
+
+
+def _may_migrate_twice(first: Life, second: Life, journal: Journal) -> bool:
+    """Reports whether the host of a migration was absent, so that the other hosts could not know of it."""
+    if any(each.host in (first.host, second.host) for each in journal.absences_during(first.began, second.began)):
+        return True
+    running = [event for event in journal.events if event.began <= second.began and first.began <= event.ended]
+    if any(event.name == "all" and event.action != "stop" for event in running):
+        return journal.allow(Exempt.ALL_BYPASSES_RULES)
+    return any(event.is_beside_old_node for event in running) and journal.allow(Exempt.OLD_NODE_LACKS_PROTECTIONS)
 
 
 def find_advised_start(problem: Problem) -> str:
@@ -270,7 +286,7 @@ def check_advice(advised: list[tuple[Problem, Event]], before: Rest, after: Rest
         may_be_broken = any(version.edition(program) == BROKEN for version in {after.version, *after.wishes.versions})
         is_curable = not may_be_broken and program not in (*STEPS, "backup")
         if problem.check == "stopped":
-            # The job and each replica have their own warning. A replica may still wait for a stopped dependency.
+            # Release 0.7 warns of the job and of each replica. A replica may still wait for a stopped dependency.
             for unit in after.units():
                 may_wait = after.lacks_dependency(unit) or after.find_lasting_exception(unit)
                 if is_about(problem, unit) and not after.copies(unit) and not may_wait:
@@ -288,3 +304,66 @@ def check_hangs(event: Event) -> Iterator[Finding]:
     """10. Nothing hangs."""
     if event.status == EXIT_TIMED_OUT:
         yield Finding(10, f"{event.line.verb} hangs", f"{event}: {' '.join(event.output.split())[-300:]}")
+
+
+def check_wait(rest: Rest, wait: Wait) -> Iterator[Finding]:
+    """11. `wait` ends with 0 only if everything that should run has been running, and with 0 if all is well."""
+    if wait.status != 0:
+        has_used_all = any(event.name == "all" for event in rest.journal.events)
+        is_complete = all(rest.copies(unit) for unit in rest.units())
+        if is_complete or not (rest.possible_gaps() or has_used_all):
+            yield Finding(11, "wait fails on a healthy site", " ".join(wait.output.split())[-300:])
+        return
+    seen = {unit_of(life) for life in rest.all_lives if life.began <= wait.ended and wait.began <= life.ended}
+    for unit in rest.units():
+        should_run = unit != JOB and rest.wishes.states[unit] == {RUN}
+        if should_run and unit not in seen and not (unit.program in PLAIN and rest.lacks_host(unit)):
+            yield Finding(11, f"wait passes while {unit.program} is down", f"{unit} should run")
+
+
+def check_preparations(journal: Journal, lives: list[Life], runs: list[Life]) -> Iterator[Finding]:
+    """12. prepare_once runs once for an apply that changes worker, and succeeds before a worker of that edition starts.
+
+    runs are the lives of prepare_once. Those before the first event belong to the installation.
+    """
+    if "prepare-once" not in journal.features:
+        return
+    for worker in (life for life in lives if life.program == "worker"):
+        edition = preparation_edition(worker.edition, journal.features)
+        if not any(run.edition == edition and run.has_succeeded and run.ended <= worker.began for run in runs):
+            yield Finding(12, "a worker starts before its prepare_once has succeeded", f"{worker} has {worker.edition}")
+    applies = [event for event in journal.events if event.version]
+    later_runs = [run for run in runs if journal.events and run.began >= journal.events[0].began]
+    if len(later_runs) > len(applies):
+        yield Finding(12, "prepare_once runs too often", f"{len(later_runs)} runs follow {len(applies)} applies")
+    for run in later_runs:
+        # A roll-out goes on if the host of its client is lost.
+        causes = [
+            event
+            for event in applies
+            if event.began <= run.began <= event.ended + ROLLOUT_LIMIT * is_disturbed(event, journal)
+        ]
+        if not causes:
+            yield Finding(12, "prepare_once runs without an apply", str(run))
+        elif all(event.is_on_calm_site and not changes_worker(event) for event in causes):
+            yield Finding(12, "prepare_once runs although worker is unchanged", f"{causes[-1]}: {run}")
+    for first, second in zip(runs, runs[1:]):
+        if second.began < first.ended and not journal.absences_during(first.began, second.began):
+            yield Finding(12, "prepare_once runs twice at a time", f"{first} and {second}")
+    for event in applies:
+        may_be_open = any(is_disturbed(each, journal) for each in applies if each.began < event.began)
+        if f"{REPEATED} --force" in event.output and not (may_be_open or is_disturbed(event, journal)):
+            yield Finding(12, "apply needs --force although no host was lost", str(event))
+
+
+def is_disturbed(event: Event, journal: Journal) -> bool:
+    """Reports whether a host was absent during an event."""
+    return bool(journal.absences_during(event.began, event.ended))
+
+
+def changes_worker(event: Event) -> bool:
+    """Reports whether an apply on a calm site adds worker, or gives it another edition."""
+    assert event.version
+    return {life.edition for life in event.alive_before if life.program == "worker"} != {
+        event.version.edition("worker")
+    }

@@ -13,12 +13,12 @@ from concurrent import futures
 from hosts import FOLDER, say, sh
 
 from . import oracle
-from .journal import Event, Problem
+from .journal import Event, Problem, Wait
 from .load import LoadWatch
 from .outcome import Finding, Outcome
 from .rest import Rest
 from .script import ABSENCES, HOSTS, Line, Script, parse
-from .sets import JOB_PERIOD, Version
+from .sets import JOB_PERIOD, PREPARATION, Version
 from .site import Site
 from .wishes import STOP, Wishes
 
@@ -26,6 +26,9 @@ from .wishes import STOP, Wishes
 QUIET = JOB_PERIOD + 1
 # The site has so long to come to rest. That includes the 30 s for which doctor excuses some states.
 REST_LIMIT = 60
+# After an automatic restart, `wait` demands 10 s of uptime, and up to a minute if the process is flapping.
+WAIT_LIMIT = 15
+FLAPPING_WAIT_LIMIT = 65
 # The last alert of an event comes within this time: the loss of a node, the grace of 30 s, and `gather`.
 ALERT_LIMIT = 42
 
@@ -96,7 +99,12 @@ class Player:
             self.wishes.record(event)
 
         began = time.time()
+        has_passed = False
         while True:
+            if not has_passed and (wait := self.site.wait(QUIET)):
+                has_passed = wait.status == 0
+                if has_passed:
+                    self._judge_wait(wait, began)
             time.sleep(1)
             is_over = time.time() > began + REST_LIMIT
             if time.time() < max(began, self.site.ledger.last_change()) + QUIET and not is_over:
@@ -110,6 +118,10 @@ class Player:
             for host in rest.present[:1]:
                 say(self.site.ctl(host, "doctor", limit=30).text)
             raise Abandoned
+        is_flapping = any(problem.check == "flapping" for problem in self.problems)  # Sentence 4 has verified that.
+        limit = FLAPPING_WAIT_LIMIT if is_flapping else WAIT_LIMIT
+        if not has_passed and not rest.possible_gaps() and (wait := self.site.wait(limit)):
+            self.report(oracle.check_wait(rest, wait))
         self.report(oracle.check_collateral(rest, events))
         self.report(oracle.check_neighbours(rest, events))
         self._remember(rest, began)
@@ -127,6 +139,12 @@ class Player:
             for version in self.wishes.versions
             for workers in self.wishes.workers
         ]
+
+    def _judge_wait(self, wait: Wait, began: float) -> None:
+        """Reports the findings of the picture that fits a successful `wait` best."""
+        verdicts = [list(oracle.check_wait(rest, wait)) for rest in self._look(began)]
+        best = min(verdicts, key=len)
+        self.report(best)
 
     def _judge_processes(self, rest: Rest) -> list[Finding]:
         return [*oracle.check_processes(rest), *oracle.check_gaps(rest, None)]
@@ -202,6 +220,7 @@ class Player:
         lives = self.site.ledger.lives()
         self.report(oracle.check_alerts(self.journal, lives, time.time()))
         self.report(oracle.check_once(self.journal, lives, self.site.ledger.overlaps()))
+        self.report(oracle.check_preparations(self.journal, lives, self.site.ledger.lives(PREPARATION)))
 
 
 def main() -> None:

@@ -1,11 +1,12 @@
 """A picture of the site at rest, and the reasons for which something may be missing from it."""
 
+import math
 from dataclasses import dataclass
 
 from .exceptions import Exempt
 from .journal import Journal
 from .lives import Life
-from .sets import BROKEN, DEPENDENTS, MANAGED, STEPS, Version, allowed_hosts, failure_strategy
+from .sets import BROKEN, DEPENDENTS, MANAGED, REPLICATED, STEPS, Version, allowed_hosts, failure_strategy
 from .wishes import API, DB, JOB, PLAIN, RUN, STOP, Unit, Wishes, unit_of, units_of
 
 
@@ -31,6 +32,22 @@ class Rest:
 
     def services(self) -> list[Life]:
         return [life for life in self.alive if life.program not in STEPS]
+
+    def orphans(self) -> list[Life]:
+        """Returns the processes that still run on a host whose daemon was killed, although they fail over."""
+        kills = {each.host: each for each in self.journal.absences if each.kind == "kill" and each.ended == math.inf}
+        alive = [life for life in self.all_lives if life.host in kills and life.ended == math.inf]
+        return [life for life in alive if self._fails_over(life.program, kills[life.host].began)]
+
+    def _fails_over(self, program: str, moment: float) -> bool:
+        """Reports whether a copy of a program on another host must be the failover after the kill at that moment."""
+        features = self.journal.features
+        drained = {event.name for event in self.journal.events if event.action == "drain" and event.began < moment}
+        has_other_host = bool(set(allowed_hosts(program, features)) & set(self.journal.present_at(moment)) - drained)
+        # Without a strategy, a program fails over if the Master was lost. A later event may start it in any case.
+        is_last_event = all(event.ended < moment or event.began == moment for event in self.journal.events)
+        follows_rules = program in MANAGED and (failure_strategy(features) != "CONTINUE" or is_last_event)
+        return has_other_host and (program in REPLICATED or follows_rules)
 
     def gaps(self) -> list[Unit]:
         """Returns the units that certainly should run, and do not."""
@@ -75,6 +92,8 @@ class Rest:
 
     def has_given_up(self, unit: Unit) -> bool:
         """Reports whether the last starts of a unit have all failed, because the history made its program crash."""
+        if unit.program in REPLICATED and not any(event.is_beside_old_node for event in self.journal.events):
+            return False  # A replica is retried.
         attempts = [life for life in self.all_lives if unit_of(life) == unit][-3:]
         has_only_failures = len(attempts) == 3 and all(life.has_failed for life in attempts)
         return has_only_failures and self.journal.has_crashed(unit.program)

@@ -27,7 +27,14 @@ FEATURES = {
     "restore-state": "all nodes have restore_state=true",
     "restart-process": "shop has the running failure strategy RESTART_PROCESS",
     "restart-application": "shop has the running failure strategy RESTART_APPLICATION",
+    "no-exec": "a script starts worker and billing without exec, and passes no signal on",
+    "no-autostart": "the programs of shop omit autostart=false",
+    "prepare-once": "worker has a prepare_once",
+    "prepare-fails": "that prepare_once fails if worker is broken",
 }
+
+# The last release cannot play these features, so it plays a history without them.
+NEW_FEATURES = frozenset({"no-exec", "no-autostart", "prepare-once", "prepare-fails"})
 
 # A host is absent from one of these events until its return. Only "kill" leaves its programs without a daemon.
 ABSENCES = ("shutdown", "power-cut", "kill", "cut")
@@ -65,9 +72,9 @@ class Script:
             header.append(START_ON_RELEASE)
         return "\n".join([*header, *map(str, self.lines)])
 
-    def without_upgrade(self) -> "Script":
-        """Returns the same history for a single build. Each `upgrade` then replaces a daemon by the same binary."""
-        return replace(self, starts_on_release=False)
+    def for_release(self) -> "Script":
+        """Returns the same history for the last release. Each `upgrade` then replaces a daemon by the same binary."""
+        return replace(self, features=self.features - NEW_FEATURES, starts_on_release=False)
 
 
 def parse_line(text: str) -> Line:

@@ -9,7 +9,11 @@ JOB_PERIOD = 4
 WORKERS = 2
 STEPS = ("mount", "migrate")
 MANAGED = ("db", "api")  # the services of the application shop, in their start order
+REPLICATED = ("worker", "billing")  # the services with replicas
+PREPARATION = "schema"  # the program that the prepare_once of worker runs
 DEPENDENTS = ("worker", "proxy")  # With the feature "depends", these programs depend on shop:db.
+
+LAUNCHER = "launch"  # the name of the start script without exec, beside the script of the programs
 
 FIRST_EDITION = "v1"
 BROKEN = "broken"  # A program of this edition cannot start.
@@ -44,29 +48,37 @@ def start_order(features: frozenset[str]) -> list[str]:
     return [program for program in ("mount", "db", "migrate", "api") if has_step.get(program, True)]
 
 
+def preparation_edition(worker_edition: str, features: frozenset[str]) -> str:
+    """Returns the edition of the prepare_once that belongs to an edition of worker."""
+    return BROKEN if worker_edition == BROKEN and "prepare-fails" in features else f"for-{worker_edition}"
+
+
 def format_sections(version: Version, features: frozenset[str], script: Path) -> str:
     def section(program: str, kind: str, *options: str, name: str = "") -> str:
-        command = f"command={script} {program} {version.edition(program)} {kind}"
+        launcher = f"{script.with_name(LAUNCHER)} " if "no-exec" in features and program in REPLICATED else ""
+        command = f"command={launcher}{script} {program} {version.edition(program)} {kind}"
         if "depends" in features and program in DEPENDENTS:
             options = (*options, "depends_on=shop:db")
         return "\n".join([f"[program:{name or program}]", command, *options, ""])
 
     if version.is_wrong_folder:
         return section("other", "service")
+    preparation = f"prepare_once={script} {PREPARATION} {preparation_edition(version.edition('worker'), features)} step"
     sections = [
         section("agent", "service"),
         section("proxy", "service", "nodes=n2"),
-        section("worker", "service", f"replicas={WORKERS}"),
+        section("worker", "service", f"replicas={WORKERS}", *[preparation] * ("prepare-once" in features)),
         section("billing", "exclusive", "replicas=1", "exclusive=true", name=version.exclusive),
         section("backup", "job", "replicas=1", f"schedule=*/{JOB_PERIOD} * * * * *"),
         f"[group:shop]\nprograms={','.join(start_order(features))}\n",
     ]
+    autostart = () if "no-autostart" in features else ("autostart=false",)
     for program in start_order(features):
         if program in STEPS:
-            sections.append(section(program, "step", "autostart=false", "autorestart=false", "startsecs=0"))
+            sections.append(section(program, "step", *autostart, "autorestart=false", "startsecs=0"))
         else:
             is_exclusive = program == "db" and "quorum" in features
-            sections.append(section(program, "exclusive" if is_exclusive else "service", "autostart=false"))
+            sections.append(section(program, "exclusive" if is_exclusive else "service", *autostart))
     return "\n".join(sections)
 
 

@@ -14,7 +14,7 @@ from typing import Any
 from hosts import CLIENT, DAEMON, FOLDER, Host, Result, cut, heal, say, sh
 from on_call import MACHINE_CHECKS, form_cluster, serve_webhook
 
-from .journal import Absence, Alert, Event, Journal, Problem
+from .journal import REPEATED, Absence, Alert, Event, Journal, Problem, Wait
 from .lives import Ledger
 from .script import ABSENCES, HOSTS, Line, Script
 from .sets import BROKEN, Version, write_folder
@@ -26,6 +26,10 @@ COMMAND_LIMIT = 150
 
 def knows_step_scope(daemon: str) -> bool:
     return b"step_scope" in Path(daemon).read_bytes()
+
+
+def knows_wait(daemon: str) -> bool:
+    return b"ops.wait" in Path(daemon).read_bytes()
 
 
 class Site:
@@ -42,6 +46,7 @@ class Site:
         self.journal = Journal(features=script.features if has_scopes else script.features - {"scopes"})
         if script.starts_on_release:
             self.journal.hosts_on_release.update(HOSTS)
+        self._has_wait = knows_wait(DAEMON)
         self.ledger = Ledger(Path(FOLDER, "programs"))
         self._draft = Version()  # the operator's folder, without the mistakes
         self._numbers = itertools.count(1)
@@ -97,6 +102,7 @@ class Site:
         """Enters a line into the journal. The caller then passes the event to perform."""
         event = Event(line=line, began=time.time(), alive_before=self.ledger.alive())
         event.is_on_old_node = line.host in self.journal.hosts_on_release
+        event.is_beside_old_node = bool(self.journal.hosts_on_release)
         if line.verb in ABSENCES:
             self.journal.absences.append(Absence(host=line.host, kind=line.verb, began=event.began))
         if line.verb == "apply":
@@ -125,7 +131,15 @@ class Site:
         if version:
             target = f"{FOLDER}/set{next(self._numbers)}"
             write_folder(Path(target), version, features, self.ledger.script)
-        return self.ctl(host, f"apply --yes --soak 1 {target}")
+        return self._repeat_if_advised(host, f"apply --yes --soak 1 {target}", "--force")
+
+    def _repeat_if_advised(self, host: str, command: str, flag: str) -> Result:
+        """Runs a command. If its refusal names a flag, the operator runs it again with that flag."""
+        first = self.ctl(host, command)
+        if first.status == 0 or flag not in first.text:
+            return first
+        second = self.ctl(host, f"{command} {flag}")
+        return second._replace(text=f"{first.text}\n{REPEATED} {flag}\n{second.text}")
 
     def perform(self, event: Event, exclusive: str) -> None:
         """Carries out an event, and waits for its end. exclusive is the present name of the exclusive program."""
@@ -140,6 +154,8 @@ class Site:
             event.status, event.output = self._upgrade(line.host)
         elif line.verb == "apply":
             event.status, event.output = self.apply(line.host, event.version, self.journal.features)
+        elif line.verb == "drain":
+            event.status, event.output = self._drain(line)
         else:
             # A command that doctor has advised has the present name already.
             command = re.sub(r"billing\d*", exclusive, " ".join(line.words))
@@ -148,6 +164,13 @@ class Site:
         event.ended = time.time()
         if event.output or event.status:
             say("\n         | ".join([f"  {event} ends with {event.status}", *event.output.splitlines()]))
+
+    def _drain(self, line: Line) -> Result:
+        """Drains a host. If the steps have no scope, the operator reads the refusal, and accepts their repetition."""
+        command = " ".join(line.words)
+        if "scopes" in self.journal.features:
+            return self.ctl(line.host, command)
+        return self._repeat_if_advised(line.host, command, "--repeat-steps")
 
     def _take_away(self, host: Host, kind: str) -> None:
         if kind == "cut":
@@ -173,6 +196,17 @@ class Site:
         self.hosts[host].binary, self.clients[host] = DAEMON, CLIENT
         self.journal.hosts_on_release.discard(host)
         return result
+
+    def wait(self, seconds: int) -> Wait | None:
+        """Runs `wait` on the host that has returned last. It returns None if a host is absent, or lacks the command."""
+        if len(self.present()) < len(HOSTS):
+            return None
+        host = max(self.journal.absences, key=lambda each: each.ended).host if self.journal.absences else HOSTS[0]
+        if not self._has_wait or host in self.journal.hosts_on_release:
+            return None
+        began = time.time()
+        status, output = self.ctl(host, f"wait --timeout {seconds}s")
+        return Wait(began=began, ended=time.time(), status=status, output=output)
 
     def ask_doctor(self, host: str) -> list[Problem] | None:
         """Returns the problems that do not depend on the machine, or None if doctor gives no list."""

@@ -9,11 +9,10 @@ from .exceptions import Exempt
 from .journal import PROCESS_VERBS, Event, Journal, program_of
 from .lives import Life
 from .script import HOSTS
-from .sets import DEPENDENTS, MANAGED, STEPS, WORKERS, Version, failure_strategy
+from .sets import DEPENDENTS, MANAGED, STEPS, WORKERS, Version, allowed_hosts, failure_strategy
 
 RUN, STOP = "run", "stop"
 PLAIN = ("agent", "proxy", "other")
-REPLICATED = ("worker", "billing", "backup")
 # The cluster needs at most this many seconds to notice that a host has left, and to restart the application.
 FAILOVER_TIME = 20
 
@@ -61,10 +60,12 @@ class Wishes:
         self.workers = {WORKERS}
         self.drained: set[str] = set()
         self.stopped_by_all: dict[Unit, Event] = {}  # the `stop all` that was the last command for a unit
-        # These are the `stop all` that may keep a job or a replica stopped, so that doctor may warn after a reboot.
+        # These are the `stop all` that may keep a unit stopped that can fail over.
         self.possible_stops_of_all: defaultdict[Unit, list[Event]] = defaultdict(list)
-        # These are the `stop all` that have certainly stopped a job or a replica that should have run until then.
+        # These are the `stop all` that have certainly stopped such a unit, which should have run until then.
         self.certain_stops_of_all: dict[Unit, Event] = {}
+        self.barred: set[str] = set()  # On these hosts, a `stop all` certainly holds.
+        self.maybe_barred: set[str] = set()
         self.last_commands: dict[Unit, Event] = {}
         self.may_conflict: set[Unit] = set()
 
@@ -94,7 +95,7 @@ class Wishes:
             named = {unit for unit in units if unit in running or unit in waiting or unit.instance == host}
             skipped = {unit for unit in named - waiting if unit.program in MANAGED}
             if skipped and self._meets_restart_by_strategy(event):
-                self.journal.allow(Exempt.STOP_ALL_CANCELS_NO_START)
+                self.journal.allow(Exempt.STOP_ALL_MOVES_PENDING_START)
                 return named - skipped
             return named
         if "ALREADY_STARTED" in event.output and event.line.verb == "start_application":
@@ -128,6 +129,8 @@ class Wishes:
             self.drained.discard(event.name)
         elif event.action == "return":
             self._record_return(event)
+        self._record_bars(event)
+        self._end_stops_of_all(event)
         may_start_dependents = event.action != "stop" and (
             event.action not in PROCESS_VERBS or program_of(event.name) in ("all", *DEPENDENTS)
         )
@@ -154,7 +157,7 @@ class Wishes:
             possible = {state}
             if not is_certain or self._is_contested(unit, event):
                 possible |= self.states[unit] | ({STOP} if event.action == "restart" else set())
-            if unit.program in REPLICATED:
+            if unit.program not in PLAIN:
                 self._record_origin_of_stop(unit, event, is_certain and not self._is_contested(unit, event))
             self.states[unit] = possible
             self.last_commands[unit] = event
@@ -197,7 +200,8 @@ class Wishes:
         may_leave_stopped = event.action == "stop" or event.action == "restart" and not self._is_certain(event)
         for unit in self.all_units():
             # The command also covers the units of its host that are already stopped, and does not print those.
-            if may_leave_stopped and unit.program in REPLICATED:
+            is_stopped_by_name = self.states[unit] == {STOP} and not self.possible_stops_of_all.get(unit)
+            if may_leave_stopped and unit.program not in PLAIN and not is_stopped_by_name:
                 self.possible_stops_of_all[unit].append(event)
         if event.action == "stop":
             # A host reaches the job only if it may run it, so the command has to say whether it has paused the job.
@@ -221,18 +225,11 @@ class Wishes:
             if cuts or event.name == "all" and not self.journal.is_alone(event):
                 self.may_conflict.add(unit)
             return
-        for cut in cuts:
-            ran_at_loss = any(
-                unit_of(life) == unit and life.host == cut.host and life.began < cut.began
-                for life in event.alive_before
-            )
-            # The cluster knows which node it has lost with the process, so the command must name that node. It cannot
-            # know of a copy that the other side has started since.
-            if not ran_at_loss or cut.host in event.output or self._lacks_warnings(event):
-                self._also_allow(unit, RUN, Exempt.STOP_MISSES_SILENT_NODE)
-        # The stop of a group skips a program that has failed, and must then advise a stop by name.
-        if re.search(rf"^warning: .* supervisorctl stop .*shop:{unit.program}", event.output, re.MULTILINE):
-            self._also_allow(unit, RUN, Exempt.FAILED_PROGRAM_GETS_ANOTHER_TRY)
+        if cuts and event.name == "all":
+            self._also_allow(unit, RUN, Exempt.STOP_ON_ONE_NODE_SPARES_ORIGINAL)
+        # Release 0.7 forgets a stop that has missed a node, and skips the failed members of a group.
+        if (cuts or event.name.endswith(":*")) and event.is_beside_old_node:
+            self._also_allow(unit, RUN, Exempt.OLD_NODE_LACKS_PROTECTIONS)
         is_start_pending = not self.journal.is_alone(event) or not any(
             life.program == "api" for life in event.alive_before
         )
@@ -241,8 +238,15 @@ class Wishes:
 
     def _record_scale(self, event: Event) -> None:
         count = int(event.name.partition("=")[2])
+        # The stop of the whole program also covers the replicas that are added later.
+        may_be_stopped = any(
+            each.action == "stop" and each.name == "worker" and each.began < event.ended for each in self.journal.events
+        ) and any(STOP in states for unit, states in self.states.items() if unit.program == "worker")
         for number in range(min(self.workers), count):
-            self._also_allow(Unit("worker", f"worker_{number}"), RUN, Exempt.ADDED_PROGRAM_MAY_REMEMBER)
+            unit = Unit("worker", f"worker_{number}")
+            self._also_allow(unit, RUN, Exempt.ADDED_PROGRAM_MAY_REMEMBER)
+            if may_be_stopped:
+                self.states[unit].add(STOP)
         is_certain = self._is_certain(event) and self.journal.is_alone(event)
         self.workers = {count} if is_certain else {count, *self.workers}
 
@@ -275,28 +279,66 @@ class Wishes:
         if absence.kind == "cut":
             return
         restores_state = "restore-state" in self.journal.features
+        keeps_stops = restores_state or absence.kind == "kill" and not event.is_on_old_node
         for unit in self.all_units():
-            if unit.program in PLAIN and unit.instance == host and not restores_state:
+            if unit.program in PLAIN and unit.instance == host and not keeps_stops:
                 if self.states[unit] != {RUN}:
                     self.journal.allow(Exempt.PLAIN_STOP_ENDS_WITH_DAEMON)
                 self.states[unit] = {RUN}
                 self.stopped_by_all.pop(unit, None)
         if self.journal.fewest_present(absence.began, event.began) > 0:
             return
+        were_all_killed = all(each.kind == "kill" for each in self.journal.absences_during(absence.began, event.began))
         for unit in (DB, API):
             command = self.last_commands.get(unit)
-            if not restores_state:
+            if not restores_state and (event.is_beside_old_node or not were_all_killed):
                 self._also_allow(unit, RUN, Exempt.MANAGED_STOP_ENDS_WITH_CLUSTER)
             elif command and self.journal.absences_during(command.began, command.ended):
                 self._also_allow(unit, RUN, Exempt.OUTDATED_NODE_BOOTS_ALONE)
 
-    def forgotten_stops(self) -> dict[Unit, Event]:
-        """Returns the units of which doctor must warn, each with the `stop all` that keeps it stopped."""
-        return {
-            unit: stop
-            for unit, stop in self.certain_stops_of_all.items()
-            if unit in self.stopped_by_all and self.states[unit] == {STOP} and self.has_outlived_daemon(stop)
-        }
+    def _record_bars(self, event: Event) -> None:
+        """Notes on which hosts a `stop all` holds."""
+        host = event.line.host
+        if event.action == "stop" and event.name == "all":
+            self.maybe_barred.add(host)
+            if self._is_certain(event) and self.journal.is_alone(event) and not event.is_on_old_node:
+                self.barred.add(host)
+        elif event.action in ("start", "restart", "undrain"):
+            self.barred.clear()  # The cluster may carry out a start on any host.
+        elif event.action in ("shutdown", "power-cut"):
+            self.barred.discard(host)
+            self.maybe_barred.discard(host)
+
+    def _end_stops_of_all(self, event: Event) -> None:
+        """Lets the units run whose `stop all` may have ended with its daemon, or certainly has."""
+        if "restore-state" in self.journal.features:
+            return
+        hosts = {*self.journal.present_at(event.began), *([event.line.host] if event.action == "return" else [])}
+        hosts |= {each.host for each in self.journal.absences_during(event.began, event.began) if each.kind == "cut"}
+        for unit, stops in self.possible_stops_of_all.items():
+            if hosts - self.barred and any(self._may_have_ended(stop, event) for stop in stops):
+                self.states[unit].add(RUN)
+            if unit in self.certain_stops_of_all and self._must_fail_over(unit, stops, event):
+                self.states[unit] = {RUN}
+                self.stopped_by_all.pop(unit, None)
+                del self.certain_stops_of_all[unit]
+
+    def _may_have_ended(self, stop: Event, event: Event) -> bool:
+        """Reports whether any host may have lost the daemon of a `stop all`. The stops of release 0.7 last."""
+        absences = self.journal.absences_during(stop.began, event.ended)
+        return not stop.is_on_old_node and any(each.host == stop.line.host or each.kind == "cut" for each in absences)
+
+    def _must_fail_over(self, unit: Unit, stops: list[Event], event: Event) -> bool:
+        """Reports whether the daemons of all these `stop all` have ended, and a host is certainly free for the unit."""
+        if event.is_beside_old_node or self.drained or any(stop.is_on_old_node for stop in stops):
+            return False
+        ends = [each for each in self.journal.absences if each.kind != "cut" and each.began <= event.began]
+        if not all(any(end.host == stop.line.host and end.began > stop.ended for end in ends) for stop in stops):
+            return False
+        free = set(self.journal.present_at(event.ended)) - self.maybe_barred
+        if unit.program in MANAGED and failure_strategy(self.journal.features) == "CONTINUE":
+            free &= {self.certain_stops_of_all[unit].line.host}
+        return bool(free & set(allowed_hosts(unit.program, self.journal.features)))
 
     def note_running(self, lives: list[Life]) -> None:
         """Notes what runs on the whole site at rest. Only a later command may stop it, so its state is certain."""

@@ -49,8 +49,8 @@ func checkClients(t *testing.T, d *demo, url string) {
 		awaitOutput(t, want, findOrSkip(t, "curl"), "-sSf", "--noproxy", "*", withLogin+"/supvisors/all_process_info")
 	})
 	t.Run("prometheus", func(t *testing.T) {
-		wait.UntilNoProblem(t, time.Minute, "the metrics count six replicas", func() string {
-			if running := scrapeSum(t, withLogin, "supvisors_replicas_running"); running != 6 {
+		wait.UntilNoProblem(t, time.Minute, "the metrics count the shop's six replicas and the README's two", func() string {
+			if running := scrapeSum(t, withLogin, "supvisors_replicas_running"); running != 8 {
 				return fmt.Sprint("they count ", running)
 			}
 			return ""
@@ -96,33 +96,72 @@ func checkPrintedAddresses(t *testing.T, d *demo) {
 	}
 }
 
-// checkReadmeClients runs the README's command for each interface on a terminal. Each must print the lines that are
-// shown below it, in which "…" stands for any text.
-func checkReadmeClients(t *testing.T, d *demo) {
+// readmeExample is a command of the README, and the lines that it prints, in which "…" stands for any text.
+type readmeExample struct{ command, shown string }
+
+// readReadme returns the text of a section of the README, and its commands. Each command begins with the README's
+// alias for the client.
+func readReadme(t *testing.T, d *demo, title string) (section string, examples []readmeExample) {
+	t.Helper()
 	data, err := os.ReadFile("../../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	demoPart, _, _ := strings.Cut(string(data), "\n## Run your programs")
-	example := regexp.MustCompile(`(?m)^\$ ((\S+) .+)\n((?:[^$\x60].*\n|\n)+)`)
-	examples := example.FindAllStringSubmatch(d.ports.replace(demoPart), -1)
+	readme := d.ports.replace(string(data))
+	alias := regexp.MustCompile(`alias ctl=.+\n`).FindString(readme)
+	_, section, _ = strings.Cut(readme, "\n## "+title+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, m := range regexp.MustCompile(`(?m)^\$ (.+)\n((?:[^$\x60].*\n|\n)+)`).FindAllStringSubmatch(section, -1) {
+		examples = append(examples, readmeExample{command: alias + m[1], shown: strings.TrimSpace(m[2])})
+	}
+	return section, examples
+}
+
+// play runs the command on a terminal. It returns "" if the command succeeds with the output that is shown, and
+// otherwise describes the difference.
+func (e readmeExample) play(t *testing.T, d *demo) string {
+	cmd := exec.Command("env", "no_proxy=*", "sh", "-c", e.command)
+	cmd.Dir = d.root
+	if screen, err := ptytest.Run(t, cmd); err != nil || !story.OutputMatches(e.shown, screen) {
+		return fmt.Sprintf("got the error %v and the output\n%s\nwant\n%s", err, screen, e.shown)
+	}
+	return ""
+}
+
+// checkReadmeSet gives the README's secret and set to the demo, and waits for its workers.
+func checkReadmeSet(t *testing.T, d *demo) {
+	t.Helper()
+	section, examples := readReadme(t, d, "Run your programs")
+	file := regexp.MustCompile("`(programs/.+)`:\n\n```ini\n([^`]+)").FindStringSubmatch(section)
+	if file == nil || len(examples) != 3 {
+		t.Fatalf("want a file and three commands with their output in\n%s", section)
+	}
+	path := filepath.Join(d.root, file[1])
+	if err := errors.Join(os.Mkdir(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(file[2]), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	for _, example := range examples {
+		example.command = strings.Replace(example.command, "apply", "apply --soak 1", 1)
+		if problem := example.play(t, d); problem != "" {
+			t.Fatalf("%s\n%s", example.command, problem)
+		}
+	}
+}
+
+// checkReadmeClients runs the README's command for each interface.
+func checkReadmeClients(t *testing.T, d *demo) {
+	_, examples := readReadme(t, d, "Query the cluster")
 	if len(examples) != 6 {
 		t.Fatalf("the README has %d commands with their output, want 6", len(examples))
 	}
 	for _, example := range examples {
-		command, program, shown := example[1], example[2], strings.TrimSpace(example[3])
-		t.Run("the README's "+filepath.Base(program), func(t *testing.T) {
-			if !strings.HasPrefix(program, "bin/") {
+		_, command, _ := strings.Cut(example.command, "\n")
+		program, _, _ := strings.Cut(command, " ")
+		t.Run("the README's "+program, func(t *testing.T) {
+			if program != "ctl" {
 				findOrSkip(t, program)
 			}
-			wait.UntilNoProblem(t, time.Minute, command, func() string {
-				cmd := exec.Command("env", "no_proxy=*", "sh", "-c", command)
-				cmd.Dir = d.root
-				if screen, err := ptytest.Run(t, cmd); err != nil || !story.OutputMatches(shown, screen) {
-					return fmt.Sprintf("got the error %v and the output\n%s\nwant\n%s", err, screen, shown)
-				}
-				return ""
-			})
+			wait.UntilNoProblem(t, time.Minute, command, func() string { return example.play(t, d) })
 		})
 	}
 }

@@ -199,9 +199,9 @@ func checkReadme(t *testing.T, d *demo) (identifier string, pid int) {
 	return strings.TrimPrefix(d.urls[number-1], "http://"), pid
 }
 
-// TestDemo checks the demo as the README describes it. Three nodes run the app, and each kind of client
-// queries them. When node1, the first Master, is killed, another node takes over, the lost programs restart
-// elsewhere, and all orders get done. Ctrl-C leaves no process behind.
+// TestDemo checks the demo as the README describes it. Three nodes run the app and the README's set, and each kind
+// of client queries them. When node1, the first Master, is killed, another node takes over, the lost programs
+// restart elsewhere, and all orders get done. Ctrl-C leaves no process behind.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t)
@@ -220,6 +220,7 @@ func TestDemo(t *testing.T) {
 	checkPrintedAddresses(t, d)
 	survivor := d.urls[2]
 	wait.Until(t, time.Minute, "the shop runs", func() bool { return allRunning(t, survivor, "") })
+	checkReadmeSet(t, d)
 
 	t.Run("after the deploy", func(t *testing.T) { checkClients(t, d, survivor) })
 	awaitOrders(t, shop, d.database)

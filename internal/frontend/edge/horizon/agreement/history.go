@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"uuid"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/node"
@@ -236,7 +237,7 @@ type ids struct{ agreement, run string }
 func (h *History) idsOf(group string) ids {
 	known, ok := h.ids.Load(group)
 	if !ok {
-		known, _ = h.ids.LoadOrStore(group, ids{agreement: h.newID(group), run: newUUID()})
+		known, _ = h.ids.LoadOrStore(group, ids{agreement: h.newID(group), run: uuid.NewV4().String()})
 	}
 	return known.(ids)
 }

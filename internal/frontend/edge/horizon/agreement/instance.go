@@ -2,8 +2,6 @@ package agreement
 
 import (
 	"cmp"
-	"crypto/rand"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -69,14 +67,6 @@ func (h *History) followVersion(app *application) {
 		a.edit().Workload.Version = version
 	}
 	h.markDirty(app)
-}
-
-// newUUID returns a random identifier (RFC 9562, version 4).
-func newUUID() string {
-	var b [16]byte
-	rand.Read(b[:])
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // recordExit records the end of a process, including its failure code if it failed.

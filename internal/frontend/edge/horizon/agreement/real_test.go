@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/intent"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state/history/eventlog"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
@@ -35,7 +36,7 @@ func TestRealChildren(t *testing.T) {
 
 	web := process.Namespec{Group: "web", Process: "web"}
 	l.Ordered(cluster.Order{From: "n2:1", Namespec: web})
-	if err := sup.StartProcess(t.Context(), web, false); err != nil {
+	if err := sup.StartProcess(t.Context(), intent.Command{}, web, false); err != nil {
 		t.Fatal(err)
 	}
 	supervisortest.Until(t, "web runs", func() bool { a := l.Agreements(); return len(a) == 1 && a[0].Finalized != 0 })

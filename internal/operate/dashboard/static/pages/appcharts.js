@@ -79,8 +79,8 @@ function fitTimes([times, ...series], marks, step) {
 export function AppCharts({ name, a, versions, query }) {
   const [period] = periods.find(([length]) => length === query.time) || periods[0];
   const processes = a?.processes || [];
-  // The wildcard includes former replicas. Nodes of earlier releases know only the names of processes.
-  const names = [...(a?.partial ? [] : [`${name}:*`]), ...processes.map((p) => p.name)];
+  // The wildcard includes former replicas.
+  const names = a?.partial ? processes.map((p) => p.name) : [`${name}:*`];
   const { value } = useLive(() => loadUsage(names, Number(period)), ['clock'], [period], refreshPause);
   const deploys = useActivity(Number(period), { app: name }).value?.events.filter((e) => e.class === 'deploy') || [];
   const programs = processes.filter((p) => !isJob(p)).map((p) => p.program);

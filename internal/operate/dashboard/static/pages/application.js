@@ -1,17 +1,17 @@
 // This page shows an application of any kind, or a release. Its sections always have the same order: actions, state,
 // processes, charts, configuration and history. A section that does not apply is absent. The exception is a running
 // roll-out, which is shown directly below the state.
-import { html, Button, Head, Health, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound,
+import { html, Head, Health, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink, Toggle, NotFound,
   nodeNames, Panel } from '../ui.js';
 import { useStore, findApp, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { copyStyle, copyDisplayState, isFailed, isUp, processStyle, displayState, hasRules } from '../facts.js';
 import { OwnProblems } from '../problem.js';
-import { AppButtons, ActionButton } from '../jobs.js';
+import { AppButtons, ActionButtons, DisabledPrograms } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
 import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
-import { RollbackButton, RollingRestartButton, isAppService } from '../appactions.js';
+import { RollbackButton } from '../appactions.js';
 import { AppCharts } from './appcharts.js';
 import { AppRules } from './apprules.js';
 import { AppSummary } from './appsummary.js';
@@ -23,8 +23,6 @@ import { Secrets } from './secrets.js';
 import { Sequences } from './sequences.js';
 import { AppFile, Versions, useVersions } from './versions.js';
 import { NodesOf, describeProcess } from './processes.js';
-
-/** @import { Program } from '../apps.js' */
 
 const followsRules = (/** @type {Doc.Application} */ a) => state.cluster.clustered && a.managed;
 
@@ -47,8 +45,7 @@ export function ApplicationPage({ args: [name], query }) {
   const unlisted = processes.filter((p) => !a || !p.replica || (loaded.error && !programs.length));
   const isRollingOut = d?.rollout.state === 'running';
   // The "Roll back" button depends on a later response. It comes last, so that it does not shift the other buttons.
-  const acts = html`${a && html`<${Actions} a=${a} programs=${programs} isLoading=${!loaded.value && !loaded.error}
-    query=${query} />`}${d && html`<${RollbackButton} d=${d} />`}`;
+  const acts = html`${a && html`<${Actions} a=${a} query=${query} />`}${d && html`<${RollbackButton} d=${d} />`}`;
   return html`<${Head} kind="application" title=${name} acts=${acts}>
       <${Health} name=${name} />${a && html`<${AppWhyButton} a=${a} />`}
       ${a && !a.managed && hasRules() && !processes.some((p) => p.replica)
@@ -56,6 +53,7 @@ export function ApplicationPage({ args: [name], query }) {
     <${AppSummary} name=${name} a=${a} processes=${processes} programs=${programs} version=${d?.current} />
     ${isRollingOut && html`<div class="panels"><${LatestRollout} d=${d} /></div>`}
     <${OwnProblems} problems=${problemsWithOutput(name, d?.rollout.failure)} />
+    <${DisabledPrograms} where=${(p) => p.name.split(':')[0] === name} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
     ${unlisted.length > 0 && html`<${Processes} name=${name} processes=${inSequence(unlisted)} query=${query} />`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
@@ -73,17 +71,10 @@ export function ApplicationPage({ args: [name], query }) {
     ${a && html`<${RecentEvents} app=${name} />`}`;
 }
 
-/**
- * Actions draws the buttons so that they do not move while the page loads. Whether Restart is a rolling restart depends
- * on the programs, so a disabled Restart button serves as a placeholder until the programs have loaded.
- * @param {{ a: Doc.Application, programs: Program[], isLoading: boolean, query: Record<string, string> }} props
- */
-function Actions({ a, programs, isLoading, query }) {
+/** @param {{ a: Doc.Application, query: Record<string, string> }} props */
+function Actions({ a, query }) {
   const strategy = query.strategy || a.strategy;
-  const isRestartPending = isLoading && !a.partial && a.processes.some((p) => p.replica);
-  return html`<${AppButtons} a=${a} strategy=${strategy} omitsRestart=${isRestartPending || programs.some(isAppService)} />
-    ${isRestartPending && html`<${Button} mutates icon="redo" label="Restart" disabledBy="The page is still loading" />`}
-    <${RollingRestartButton} name=${a.name} programs=${programs} />
+  return html`<${AppButtons} a=${a} strategy=${query.strategy} />
     <a class="b" href=${pagePath(['logs'], { app: a.name })}>Logs</a>
     <a class="b" href=${pagePath(['history'], { app: a.name })}>History</a>
     ${followsRules(a) && html`<a class="b" href=${pagePath(['whatif'], { app: a.name, strategy })}>What if…</a>
@@ -124,13 +115,12 @@ function Processes({ name, processes, query }) {
           : html`<${NodesOf} p=${p} />`}</td><td>${describeProcess(p)}</td>
         ${hasRules() && html`<td class="n">${p.start || ''}${p.wait_exit ? ' waits for its exit' : ''}</td>
         <td class="n">${p.load ? `${p.load}%` : ''}</td>`}
-        <td class="tools">${['start', 'stop', 'restart']
-          .map((x) => html`<${ActionButton} action=${x} p=${p} strategy=${query.strategy} bare />`)}</td></tr>`,
+        <td class="tools"><${ActionButtons} p=${p} strategy=${query.strategy} bare /></td></tr>`,
       ...(query.copies || p.conflict || isFailed(p) ? p.at : []).map((c) =>
         html`<tr key=${`${p.name} ${c.node}`} class="sub"><td></td><td><${State} word=${copyDisplayState(c)}
           kind=${copyStyle(c)} /></td><td><${NodeLink} id=${c.node} /></td>
         <td>${[c.error, c.disabled && 'disabled', isUp(c.state) && c.pid && `pid ${c.pid}, up for `].filter(Boolean)
           .join(', ')}${isUp(c.state) && html`<${Since} t=${c.started} />`}</td>${hasRules() && html`<td></td><td></td>`}
-        <td class="tools">${isUp(c.state) ? html`<${ActionButton} action="stop" p=${p} id=${c.node} bare />`
-          : html`<${ActionButton} action="start" p=${p} id=${c.node} bare />`}</td></tr>`)])}<//>`;
+        <td class="tools"><${ActionButtons} p=${p} id=${c.node} bare
+          actions=${p.scheduled ? undefined : [isUp(c.state) ? 'stop' : 'start']} /></td></tr>`)])}<//>`;
 }

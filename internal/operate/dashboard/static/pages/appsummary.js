@@ -1,16 +1,17 @@
 // This module draws the summary at the top of an application's page. The summary says whether the application is
 // served, and is the only place on that page that names the nodes that are down.
 import { html, NodeLink, plural } from '../ui.js';
-import { state } from '../store.js';
-import { countCopies, describeOperationalStatus, healthOf, isIdleJob, isLost, isNodeDown, isServing,
-  isStartingNormally, stateStyle } from '../facts.js';
+import { isStale, state } from '../store.js';
+import { countCopies, describeOperationalStatus, healthOf, isIdleJob, isLost, isPaused, isNodeDown, isServing,
+  stateStyle } from '../facts.js';
 import { Commit } from '../commit.js';
 import { UnknownProblems } from '../problem.js';
 
 // These tables complete a sentence that begins with the name of an application. The keys are the results of healthOf.
 const outcomes = {
   ok: 'is served', degraded: 'is served, but has a problem', down: 'is not served', stopped: 'is stopped',
-  deploying: 'is changing its version', unknown: 'is in an unknown state, because the cluster is still forming',
+  starting: 'is starting', restarting: 'is restarting', deploying: 'is changing its version',
+  unknown: 'is in an unknown state, because the cluster is still forming',
 };
 // idleOutcomes applies while no process runs, for example between the runs of jobs, when "is served" would be wrong.
 const idleOutcomes = { ...outcomes, ok: 'has nothing to run now', degraded: 'has a problem' };
@@ -19,10 +20,12 @@ const idleOutcomes = { ...outcomes, ok: 'has nothing to run now', degraded: 'has
 function describeCounts(running, processes) {
   const awaited = processes.filter((p) => p.awaited).length;
   const scheduled = processes.filter(isIdleJob).length;
+  const paused = processes.filter(isPaused).length;
   return [
     running > 0 ? plural(running, 'process is running', 'processes are running') : 'No process is running',
     awaited > 0 && `${awaited} more should run`,
     scheduled > 0 && plural(scheduled, 'job is scheduled', 'jobs are scheduled'),
+    paused > 0 && plural(paused, 'job is paused', 'jobs are paused'),
   ].filter(Boolean).join(', ');
 }
 
@@ -33,7 +36,7 @@ function DownNodes() {
   const [verb, source] = down.length > 1 ? ['are', 'these nodes'] : ['is', 'that node'];
   return html`<p>${down.map((n, i) => html`${i > 0 && ', '}<${NodeLink} id=${n.id} />`)}
     ${` ${verb} ${down.every(isLost) ? 'lost' : 'down'}.`}
-    ${` This page lacks the problems, requests and measurements of ${source}.`}</p>`;
+    ${` This page lacks the problems, events, requests and measurements of ${source}.`}</p>`;
 }
 
 /**
@@ -41,18 +44,18 @@ function DownNodes() {
  *   version?: Doc.Release }} props
  */
 export function AppSummary({ name, a, processes, programs, version }) {
+  if (isStale()) {
+    return html`<section class="note appsummary" aria-label="State"><b>The state of ${name} is unknown.</b></section>`;
+  }
   const health = healthOf(name);
   const running = processes.reduce((sum, p) => sum + countCopies(p).up, 0);
-  const isStarting = ['degraded', 'down'].includes(health) && !!a && isStartingNormally(a);
-  // The rules count a required process that waits for its turn as a failure.
-  const failure = a && !isStarting && describeOperationalStatus(a);
+  const failure = a && describeOperationalStatus(a);
   // The health stays "ok" if a user has stopped the site or a required process, so the summary points out that case.
   const sites = programs.filter((p) => p.domains);
   const isSiteStopped = sites.length > 0 && sites.every((p) => p.desired === 0);
   const isPartlyStopped = health === 'ok' && (isSiteStopped || a?.major);
   let outcome = (running > 0 ? outcomes : idleOutcomes)[health], word = health || 'unknown';
-  if (isStarting) [outcome, word] = ['is starting', 'STARTING'];
-  else if (isPartlyStopped) [outcome, word] = ['is partly stopped', 'warn'];
+  if (isPartlyStopped) [outcome, word] = ['is partly stopped', 'warn'];
   return html`<section class="note appsummary ${stateStyle(word)[1]}" aria-label="State">
       <p>${outcome && html`<b>${name} ${outcome}.</b> `}${describeCounts(running, processes)}.</p>
       ${a?.partial && html`<p>You may see only a part of this application, so its overall state is not shown.</p>`}

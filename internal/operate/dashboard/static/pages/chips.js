@@ -3,7 +3,7 @@
 // always stands out.
 import { html, Icon, processPath } from '../ui.js';
 import { pagePath } from '../router.js';
-import { copyAt, copyDisplayState, displayState, exclusiveJobNode, isFailed, isIdleJob, isMissing, isServing, isUp,
+import { copyAt, copyDisplayState, displayState, exclusiveJobNode, isIdleJob, isJob, isMissing, isServing, isUp,
   plannedNode, processStyle, stateStyle } from '../facts.js';
 
 /** @typedef {{ p: Doc.Process, word: string, kind: string, style: string[] }} Shown A process as a node shows it. */
@@ -11,7 +11,8 @@ import { copyAt, copyDisplayState, displayState, exclusiveJobNode, isFailed, isI
 const maxChips = 30; // The map shows at most this many chips per application and node.
 
 /**
- * shownOn returns the processes of an application that run on a node, should run there, or are scheduled there.
+ * shownOn returns the processes of an application that run on a node, should run there, are scheduled or paused there,
+ * or were stopped there although they start with the application.
  * @type {(a: Doc.Application, n: Doc.Node) => Shown[]}
  */
 export const shownOn = (a, n) => a.processes.flatMap((p) => {
@@ -21,9 +22,11 @@ export const shownOn = (a, n) => a.processes.flatMap((p) => {
   if (isServing(n) && c && (isUp(c.state) || c.state === 'STOPPING')) {
     return show(copyDisplayState(c), p.conflict ? 'conflict' : '');
   }
-  if (!p.on.length && plannedNode(p) === n.id && (isMissing(p, a) || isFailed(p))) return show(p.state, 'hollow');
+  if (plannedNode(p) === n.id && isMissing(p)) return show(p.state, 'hollow');
   if (c?.next_run > 0 && isIdleJob(p) && (!p.exclusive || exclusiveJobNode(p) === n.id)) return show(displayState(p), '');
-  return [];
+  if (c?.paused && !p.on.length && (!p.exclusive || plannedNode(p) === n.id)) return show('PAUSED', '');
+  const isStoppedHere = p.replica ? c?.state === 'STOPPED' : p.state === 'STOPPED' && p.start > 0 && plannedNode(p) === n.id;
+  return isStoppedHere && !isJob(p) ? show('STOPPED', '') : [];
 });
 
 /**

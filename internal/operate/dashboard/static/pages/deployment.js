@@ -23,7 +23,7 @@ export const problemsWithOutput = (name, failure) => problemsOfApp(name).map((w)
 function untoldFailure(name, failure) {
   const problem = problemsOfApp(name).find((w) => w.check === 'deploy');
   if (!problem || !failure) return failure || null;
-  return problem.text.endsWith(failure.cause) ? null : { cause: failure.cause, output: [], advice: [] };
+  return problem.text.endsWith(failure.cause) ? null : { ...failure, output: [], advice: [] };
 }
 
 /** @param {{ d: Deployment }} props */

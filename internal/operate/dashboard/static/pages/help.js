@@ -3,7 +3,9 @@ import { html, useLayoutEffect, useRef, useState } from '../vendor/standalone.mo
 import { Button, Choice, Head, State, Table, processPath } from '../ui.js';
 import { nick, state, notify, useStore } from '../store.js';
 import { navigate, pagePath } from '../router.js';
-import { hasRules, isAdmin, isRestricted, meanings, readOnly, disabledReason, appDisabledReason } from '../facts.js';
+import { actionsOf, hasRules, isAdmin, isRestricted, meanings, readOnly, disabledReason,
+  appDisabledReason } from '../facts.js';
+import { listApps } from '../apps.js';
 import { runAction } from '../jobs.js';
 
 // Settings are stored in the browser's localStorage.
@@ -113,8 +115,11 @@ function commands() {
       pagePath(['nodes', n.nick, 'host'])]);
   }
   if (!isRestricted) for (const n of state.nodes) list.push([`Log of ${n.nick}`, pagePath(['nodes', n.nick, 'log'])]);
+  for (const { name } of listApps()) list.push([`Application ${name}`, pagePath(['apps', name])]);
+  for (const name of state.counts.keys()) {
+    if (name.includes(':')) list.push([`Program ${name}`, pagePath(['apps', name.split(':')[0]])]);
+  }
   for (const a of state.apps) {
-    list.push([`Application ${a.name}`, pagePath(['apps', a.name])]);
     for (const k of ['start', 'stop', 'restart']) {
       if (!readOnly && !a.partial && !appDisabledReason(`${k}_application`, a)) {
         list.push([`${k[0].toUpperCase()}${k.slice(1)} application ${a.name}`,
@@ -124,7 +129,7 @@ function commands() {
   }
   for (const p of state.processes.values()) {
     list.push([`Process ${p.name}`, processPath(p.name)], [`Log of ${p.name}`, processPath(p.name, { tab: 'log' })]);
-    for (const k of ['start', 'stop', 'restart']) {
+    for (const k of actionsOf(p)) {
       if (!readOnly && !disabledReason(k, p)) {
         list.push([`${k[0].toUpperCase()}${k.slice(1)} ${p.name}`, () => runAction({ action: k, target: p.name })]);
       }

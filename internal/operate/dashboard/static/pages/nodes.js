@@ -5,11 +5,13 @@ import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Ta
   Health, ProcessLink, Choice, Empty, nodeNames, formatTime, formatDuration, plural, useMedia } from '../ui.js';
 import { useStore, useWatch, findNode, now, findProcess, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
-import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, hostLoad, isUp,
+import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isFailedCopy, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, readOnly, isServing, stateStyle,
   describeOperationalStatus, healthOf, hasRules, appOf, isBlockedJob,
-  isIdleCopy, nodeRemark } from '../facts.js';
-import { AppButtons, ActionButtons, runAction } from '../jobs.js';
+  isActive, isIdleCopy, nodeRemark } from '../facts.js';
+import { listApps, programsOf } from '../apps.js';
+import { describeRest, describeRunning } from '../counts.js';
+import { AppButtons, ActionButtons, DisabledPrograms, UndrainButton, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
 import { DaemonLog } from '../log.js';
@@ -19,7 +21,7 @@ import { HistoryList } from '../past.js';
 import { useMarks } from '../marks.js';
 import { HostHistory } from '../usage.js';
 import { Chips, shownOn } from './chips.js';
-import { AllNodes, ProcessCount, buildRows, mostUrgent } from './nodetable.js';
+import { AllNodes, ProcessCount, buildRows, describeDrain, mostUrgent } from './nodetable.js';
 import { Tallies, shortfallsOf } from './tally.js';
 
 /**
@@ -40,12 +42,14 @@ function describeFate(p) {
     kind=${processStyle(p)} />, its running_failure_strategy is ${p.running_failure_strategy}`;
 }
 
-// describeUp returns a text such as "1 of 1 up, 1 job scheduled". A job that waits for its next run is not down.
-/** @type {<T>(list: T[], isRunning: (x: T) => boolean, isIdle: (x: T) => boolean) => string} */
-function describeUp(list, isRunning, isIdle) {
-  const idle = list.filter(isIdle).length;
-  return [idle < list.length && `${list.filter(isRunning).length} of ${list.length - idle} up`,
-    idle > 0 && `${plural(idle, 'job')} scheduled`].filter(Boolean).join(', ');
+/**
+ * describeUp returns a text such as "1 of 1 up, 1 job scheduled" for the copies on one node.
+ * @type {(copies: Doc.Copy[], wordOf: (c: Doc.Copy) => string) => string}
+ */
+function describeUp(copies, wordOf) {
+  const up = copies.filter((c) => isUp(c.state)).length, all = up + copies.filter(isFailedCopy).length;
+  const rest = copies.filter((c) => !isUp(c.state) && !isFailedCopy(c));
+  return [...(all > 0 ? [`${up} of ${all} up`] : []), ...describeRest(rest.map(wordOf))].join(', ');
 }
 
 // LostNode lists the processes that ran on a lost node, and where each of them is now.
@@ -70,7 +74,7 @@ function NodeHead({ row }) {
     && html`<span title="Master"><${Icon} name="star" /><span class="sr">Master</span></span>`}
     <b class="grow cut" title=${n.nick}><${NodeLink} id=${n.id} /></b><${State} word=${nodeDisplayState(n)} />
     <${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} /></div>
-    ${!isLost(n) && row.notes && html`<span class="badge">${row.notes}</span>`}
+    ${!isLost(n) && row.notes && html`<span class="badge">${row.notes}</span>`} <${UndrainButton} n=${n} />
     ${isServing(n) && html`<div class="meters">${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100}
       label="CPU usage of the last minutes" /><//>
       <${Meter} name="Memory" value=${s.memory} full />`}
@@ -133,8 +137,8 @@ const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['App
   'Actions']}>${apps.map((a) => html`<tr key=${a.name} data-row><th scope="row"><${AppLink} name=${a.name} /></th>
     <td><${Health} name=${a.name} /><${AppWhyButton} a=${a} /></td>
     <td>${describeOperationalStatus(a)}</td>
-    <td class="n">${describeUp(a.processes, (p) => p.state === 'RUNNING', isIdleJob)}</td>
-    <td class="tools"><${AppButtons} a=${a} bare /></td></tr>`)}<//>`;
+    <td class="n">${describeRunning(a.processes, programsOf(a.name))}</td>
+    <td class="tools">${a.processes.length > 0 && html`<${AppButtons} a=${a} bare />`}</td></tr>`)}<//>`;
 
 const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], ['nodes', 'Table of nodes'],
   ['apps', 'Table of applications']];
@@ -142,12 +146,12 @@ const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], [
 export function ClusterMap({ query, deployments, programs }) {
   useStore('cluster', 'stats', 'rollouts');
   useGauges();
-  const { nodes, apps } = state;
+  const { nodes } = state, apps = listApps();
   const isWide = useMedia(`(min-width: ${420 + nodes.length * columnWidth}px)`);
   const v = query.view || (isWide ? 'map' : 'cards');
   const View = { nodes: AllNodes, apps: AppTable, cards: Cards }[v] || Matrix;
   const rows = mostUrgent(buildRows(nodes), !query.view && !isWide ? maxCards : Infinity);
-  const hasDashes = apps.some((a) => a.processes.some((p) => !p.on.length && (isMissing(p, a) || isFailed(p))));
+  const hasDashes = apps.some((a) => a.processes.some(isMissing));
   return html`<div class="acts where"><h2 class="grow">Where it runs</h2>
       <a href="ui/processes">All processes</a>
       ${rows.length < nodes.length && html`<${Button} label=${`Show all ${nodes.length} nodes`}
@@ -162,8 +166,12 @@ export function ClusterMap({ query, deployments, programs }) {
 }
 
 // nodeDisabledReason returns the reason why a node has nothing to start, stop or restart, or "" if it has.
-const nodeDisabledReason = (action, list, id) => (list.some((p) => isUp(copyAt(p, id).state) !== (action === 'start'))
-  ? '' : action === 'start' ? 'All processes are running' : 'No process is running');
+/** @type {(action: string, list: Doc.Process[], id: string) => string} */
+function nodeDisabledReason(action, list, id) {
+  const copies = list.map((p) => copyAt(p, id));
+  if (action === 'start') return copies.every(isActive) ? 'All processes are running' : '';
+  return copies.some((c) => (action === 'stop' ? isActive(c) : isUp(c.state))) ? '' : 'No process is running';
+}
 
 export function NodePage({ args: [id, tab = ''], query }) {
   useStore('cluster', 'rollouts');
@@ -185,6 +193,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
       <${State} word=${nodeDisplayState(n)} /><${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} full />
       ${!n.drained && html`<span>for <${Since} t=${n.since} /></span>`}${n.id === state.cluster.master
         && html`<span>Master</span>`}${nodeRemark(n) && html`<span class="badge">${nodeRemark(n)}</span>`}
+      ${n.draining.length > 0 && html`<span>${describeDrain(n)}</span>`}
       ${!isLost(n) && (n.drained || !n.planned) && n.missed && html`<span>${n.missed}</span>`}
       <span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}
       ${hasRules() && html`<span>expected load ${n.load}%${hostLoad(n) != null
@@ -198,6 +207,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
     <${Tabs} label="Views of the node"
       tabs=${tabs.map(([name, t]) => [name, pagePath(['nodes', n.nick, ...(t ? [t] : [])]), t === tab])} />
     ${isLost(n) && html`<div class="hatch note"><${LostNode} n=${n} /></div>`}
+    <${DisabledPrograms} where=${(p) => p.node === n.id} />
     ${tab === 'host' ? html`<${Host} key=${n.id} id=${n.id} query=${query} />
       <${HostHistory} id=${n.id} query=${query} />`
     : tab === 'config' ? html`<${NodeConfig} key=${n.id} n=${n} />`
@@ -218,13 +228,14 @@ function NodeProcesses({ n, away: downReason }) {
       || nodeDisabledReason(k, list, n.id)} onClick=${() => runAction({ action: `${k}_group`, target: a.name,
         node: n.id })} />`;
   return html`${state.cluster.clustered
-    && !readOnly && html`<p
-      class="note">The Supvisors rules do not apply here: the buttons of this page start and stop processes on ${n.nick}
-      .</p>`}
+    && !readOnly && html`<p class="note">The buttons of this page start and stop processes on ${n.nick}, even if the
+      rules would choose another node. A start of several processes follows their start sequence, and halts if a required
+      step fails.</p>`}
     <${Table} label=${`Processes of ${n.nick}`} heads=${['Process', 'State', 'PID', 'Uptime', 'Details', 'Actions']}>
     ${apps.flatMap(([a, list]) => [
       html`<tr class="group" key=${a.name}><th scope="rowgroup" colspan="5"><${AppLink} name=${a.name} /> <span
-        class="muted">${describeUp(list, (p) => isUp(copyAt(p, n.id).state), isIdle)}</span></th>
+        class="muted">${describeUp(list.map((p) => copyAt(p, n.id)),
+          (c) => (isServing(n) && isIdleCopy(c) ? 'SCHEDULED' : copyDisplayState(c)))}</span></th>
         <td class="tools">${group(a, list, 'start', 'Start', 'start')}${group(a, list, 'stop', 'Stop', 'stop')}
         ${group(a, list, 'restart', 'Restart', 'redo')}</td></tr>`,
       ...list.map((p) => {

@@ -6,10 +6,17 @@ import { hasRules, hostLoad, isFailed, isServing, nodeDisplayState, nodeRemark }
 import { hostSamples } from '../gauges.js';
 import { WhyButton } from '../ops.js';
 
+const maxDraining = 3;
+
+/** describeDrain names the processes that the drain of a node waits for. @param {Doc.Node} n */
+export const describeDrain = ({ draining }) => `waits for ${draining.slice(0, maxDraining).join(', ')}`
+  + `${draining.length > maxDraining ? ` and ${draining.length - maxDraining} more` : ''} to leave`;
+
 /** @param {Doc.Node} n */
 const describeNotes = (n) => [
   state.cluster.awaited.includes(n.id) && 'awaited',
   nodeRemark(n),
+  n.draining.length > 0 && describeDrain(n),
   (n.drained || !n.planned) && n.missed,
   n.starting && 'starts in progress',
   n.stopping && 'stops in progress',

@@ -1,8 +1,9 @@
 // This is the first page. It says whether the programs are safe, what is wrong and why, where everything runs, and what
 // happened in the last day.
 import { html, Empty, Head, NodeLink, nodeNames, plural } from '../ui.js';
-import { state, useStore } from '../store.js';
-import { countStates, isIdleJob, isServing } from '../facts.js';
+import { isStale, state, useStore } from '../store.js';
+import { isServing } from '../facts.js';
+import { describeRunning } from '../counts.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { LastDay, day, useActivity } from '../activity.js';
 import { ClusterMap } from './nodes.js';
@@ -31,22 +32,17 @@ export function OverviewPage({ query }) {
   const { deployments } = useDeployments();
   const { value: programs = [], error } = usePrograms();
   const activity = useActivity(day);
-  const { up, all } = countStates();
-  const idle = [...state.processes.values()].filter(isIdleJob).length;
-  const summary = [
-    `${nodes.filter(isServing).length} of ${plural(nodes.length, 'node')} up`,
-    `${up} of ${plural(all - idle, 'process', 'processes')} running`,
-    idle > 0 && `${plural(idle, 'job')} scheduled`,
-  ];
+  const summary = `${nodes.filter(isServing).length} of ${plural(nodes.length, 'node')} up, `
+    + describeRunning([...state.processes.values()], [...state.counts]);
   return html`<${Head} title="Overview">${cluster.clustered && html`<${ClusterState} />`}
-      <span class="muted">${summary.filter(Boolean).join(', ')}</span><//>
+      <span class="muted">${isStale() && 'Last known: '}${summary}</span><//>
     <${LostNodes} deployments=${deployments} />
     ${cluster.state === 'SYNCHRONIZATION' && html`<${Synchronization} />`}
     <${UnfinishedRollouts} /><${Problems} deployments=${deployments} programs=${programs} />
     <${ClusterMap} query=${query} deployments=${deployments} programs=${programs} />
     ${error && html`<p class="note warn">${error}</p>`}
     <div class="panels">
-      ${apps.length === 0 && html`<${Empty}>${`No program is configured.
+      ${apps.length + state.counts.size === 0 && html`<${Empty}>${`No program is configured.
         Deploy an app, or add a [program:x] section to a node and choose Update on its page.`}<//>`}
       <${LastDay} ...${activity} /></div>`;
 }

@@ -6,8 +6,9 @@ import { html, optionsWithAll, Button, Head, State, Since, NodeLink, AppLink, Pr
 import { useStore, findNode, nick, state } from '../store.js';
 import { joinNames, splitNames, pagePath, updateQuery } from '../router.js';
 import { countCopies, isFailed, isUp, processStyle, mainCopy, copyAt, processStates, disabledReason, displayState,
-  activeProblems } from '../facts.js';
-import { ActionButtons, runAction, promptSignal } from '../jobs.js';
+  actionsOf, activeProblems, narrowToCopy } from '../facts.js';
+import { describeRunning } from '../counts.js';
+import { ActionButtons, buttonStyles, runAction, promptSignal } from '../jobs.js';
 import { megabytesOf, formatMemory, useGauges } from '../gauges.js';
 import { WhyButton } from '../ops.js';
 
@@ -21,7 +22,7 @@ const total = (values) => (values.some((v) => v != null) ? values.reduce((sum, v
 const cpuOf = (p) => total(p.on.map((id) => sampleValue(p, id, 0)));
 const memoryOf = (p) => total(p.on.map((id) => megabytesOf(id, sampleValue(p, id, 1))));
 const memoryText = (p) => (p.on.length > 1 ? megabytes(memoryOf(p)) : formatMemory(p.on[0], sampleValue(p, p.on[0], 1)));
-const countAll = (list, kind = 'all') => list.reduce((sum, p) => sum + countCopies(p)[kind], 0);
+const countAll = (list) => list.reduce((sum, p) => sum + countCopies(p).all, 0);
 
 // NodesOf names the node of a process, or the number of nodes if it has several copies.
 export function NodesOf({ p }) {
@@ -35,14 +36,13 @@ export function NodesOf({ p }) {
 // onNode narrows a process that runs on several nodes to one copy, for a row that belongs to that node.
 function onNode(p, id) {
   const copy = p.on.length > 1 && !p.conflict && copyAt(p, id);
-  if (!copy) return p;
-  const why = p.where === id ? p.why : '';
-  return { ...p, only: id, on: p.on.filter((x) => x === id), where: id, at: [copy], state: copy.state, why };
+  return copy ? narrowToCopy(p, copy) : p;
 }
 
 // describeProcess returns the explanatory text that is shown beside the state of a process.
 export function describeProcess(p) {
   const c = mainCopy(p);
+  if (p.paused) return ['Paused', p.why].filter(Boolean).join('; ');
   if (isUp(p.state) || !c?.next_run) return remark(p, c);
   return [remark(p, c), c.stopped > c.started && !p.why && `took ${formatDuration(c.stopped - c.started)}`,
     `next run ${formatTime(c.next_run)}`].filter(Boolean).join(', ');
@@ -210,7 +210,7 @@ export function ProcessesPage({ query }) {
     : html`<tr class="group" key=${`group ${x.group}`} data-key=${`group ${x.group}`}><th colspan="5" scope="rowgroup">
       ${query.group === 'app' ? html`<${AppLink} name=${x.group} />` : x.group ? html`<${NodeLink} id=${x.group} />`
         : 'nowhere yet'}
-      <span class="muted"> ${countAll(x.ps, 'up')} of ${countAll(x.ps)} running</span></th>
+      <span class="muted"> ${describeRunning(x.ps)}</span></th>
       ${columns.slice(4).map(([, , kind]) => html`<td class=${kind} />`)}<td /></tr>`);
   const gap = (key, height) => height > 0 && html`<tr key=${key} aria-hidden="true" class="gap"><td colspan="5"
     style=${{ height: `${height}px` }} /></tr>`;
@@ -263,17 +263,19 @@ function cpuHistory(p) {
 }
 
 function BulkActions({ list, clear }) {
-  const button = (action, label, icon) => {
-    const eligible = list.filter((p) => !disabledReason(action, p));
+  const button = (/** @type {string} */ action, subjects = list.filter((p) => actionsOf(p).includes(action))) => {
+    if (!subjects.length) return null;
+    const [label, icon] = buttonStyles[action];
+    const eligible = subjects.filter((p) => !disabledReason(action, p));
     const run = () => (action === 'signal' ? promptSignal(eligible.map((p) => p.name))
       : runAction(...eligible.map((p) => ({ action, target: p.name }))));
-    return html`<${Button} mutates icon=${icon} label=${`${label} ${eligible.length}`} disabledBy=${eligible.length ? ''
-      : disabledReason(action, list[0]) || 'None of them can'} onClick=${run} />`;
+    return html`<${Button} mutates icon=${icon} name=${action} label=${`${label} ${eligible.length}`}
+      disabledBy=${eligible.length ? '' : disabledReason(action, subjects[0])} onClick=${run} />`;
   };
   return html`<section class="bulk" aria-label="Selection"><b>${list.length} selected</b>
-    ${button('start', 'Start', 'start')}${button('stop', 'Stop', 'stop')}${button('restart', 'Restart', 'redo')}
+    ${['start', 'stop', 'restart', 'run', 'pause', 'resume'].map((action) => button(action))}
     <a class="b" href=${pagePath(['logs'], { p: joinNames(list.map((p) => p.name)) })}>Logs</a>
     <a class="b" href=${pagePath(['compare'], { p: joinNames(list.map((p) => p.name)) })}>Compare</a>
-    ${button('clear', 'Clear logs', 'square')}${button('signal', 'Signal', 'right')}
+    ${button('clear', list)}${button('signal', list)}
     <button type="button" class="b" onClick=${clear}>Select none</button></section>`;
 }

@@ -4,6 +4,7 @@ import { html, Empty, Failure, Head, Icon, NodeLink, State, Table, formatTime, p
 import { keepLoading, state, useStore } from '../store.js';
 import { get } from '../router.js';
 import { isRestricted } from '../facts.js';
+import { useLive } from '../live.js';
 import { UserLink, sanitize } from '../ops.js';
 import { Rollout, RolloutFacts } from '../rollout.js';
 
@@ -43,6 +44,14 @@ function Agreement({ rows, r }) {
     && html`<small class="tally"><${State} word="good" as=${`set ${rows[0].set} on ${nodes}`} /></small>`;
 }
 
+// MigratingRollout shows a roll-out with the output of its prepare_once commands.
+/** @param {{ r: Doc.Rollout }} props */
+function MigratingRollout({ r }) {
+  /** @type {{ value?: Doc.RolloutOutput }} */
+  const { value } = useLive(() => get('ops/rollout_output', { set: r.name }), ['output', 'sets'], [r.serial], 500);
+  return html`<${Rollout} r=${r} title=${title(r)} output=${value?.output} />`;
+}
+
 export function SetsPage() {
   useStore('sets', 'connection');
   const [{ fleet, error }, set] = useState(/** @type {{ fleet?: Doc.FleetStatus, error?: string }} */ ({}));
@@ -63,7 +72,8 @@ export function SetsPage() {
     return html`<section class="panel set" key=${name} aria-label=${`Set ${name}`}>
       <h2><${Icon} name="layers" />${name} <${Agreement} rows=${own} r=${r} /></h2>
       <div class="panels">${own.length > 0 && html`<${Nodes} name=${name} rows=${own} />`}
-        ${r && html`<${Rollout} r=${r} title=${title(r)} />`}</div></section>`;
+        ${r && (r.migrator ? html`<${MigratingRollout} r=${r} />`
+    : html`<${Rollout} r=${r} title=${title(r)} />`)}</div></section>`;
   })}
     ${names.length === 0 && !error && html`<${Empty}>${isRestricted ? 'Only users with access to all programs can see sets.'
       : fleet ? 'No set was applied. supervisorctl apply brings a folder of configuration files to all nodes.'

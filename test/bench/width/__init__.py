@@ -1,0 +1,1 @@
+"""The parts of bench_width.py. Start with scenarios.py, which lists what is measured."""
