@@ -71,6 +71,18 @@ func (s *step) followClusterJob() {
 	}
 }
 
+// placementWait is how long a due run waits while no node is chosen for it. A node can only be chosen once the cluster
+// knows its schedule, which is a moment after that schedule has begun.
+const placementWait = 5 * time.Second
+
+// nextRunDeadline returns when runDueSchedule handles the next run, or zero if there is none.
+func (m *Machine) nextRunDeadline() time.Time {
+	if m.ownership.Unplaced && !m.ownership.Paused && !m.m.NextRun.IsZero() {
+		return m.m.NextRun.Add(placementWait)
+	}
+	return m.m.NextRun
+}
+
 // runClusterJob handles a due run of a cluster-wide job. The caller has already advanced NextRun.
 func (s *step) runClusterJob(due time.Time) {
 	isLate := s.now.Round(0).Sub(due) >= time.Second

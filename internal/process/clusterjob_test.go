@@ -1,6 +1,7 @@
 package process
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -19,7 +20,8 @@ func TestClusterJob(t *testing.T) {
 		{name: "the chosen node runs", now: noon, wantState: Starting, wantPending: noon.Unix(), wantNext: hour(1)},
 		{name: "another node remembers the time", ownership: Ownership{RunsOn: "n2"}, now: noon,
 			wantPending: noon.Unix(), wantNext: hour(1)},
-		{name: "no node is chosen", ownership: Ownership{Unplaced: true}, now: noon,
+		{name: "no node is chosen yet", ownership: Ownership{Unplaced: true}, now: noon, wantNext: noon},
+		{name: "no node is chosen", ownership: Ownership{Unplaced: true}, now: noon.Add(placementWait),
 			wantPending: noon.Unix(), wantNext: hour(1)},
 		{name: "a finished run is not repeated", ownership: Ownership{Job: ClusterJob{LastDue: noon.Unix()}}, now: noon,
 			wantNext: hour(1)},
@@ -39,5 +41,16 @@ func TestClusterJob(t *testing.T) {
 					got.State, got.PendingRun, got.NextRun, c.wantState, c.wantPending, c.wantNext)
 			}
 		})
+	}
+}
+
+func TestUnplacedJobSetsTimerAfterWait(t *testing.T) {
+	noon := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+	m := NewMachine(&Spec{Name: "job", Job: Job{Schedule: "0 * * * *", Timezone: "UTC"}})
+	m.SetOwnership(Ownership{Leased: true, Unplaced: true})
+	effects, _ := m.Step(noon.Add(-time.Minute), DoSchedule{}) // Settings are never refused.
+	want := noon.Add(placementWait)
+	if !slices.ContainsFunc(effects, func(e Effect) bool { timer, ok := e.(SetTimer); return ok && timer.At.Equal(want) }) {
+		t.Errorf("got %v, want a timer at %v", effects, want)
 	}
 }

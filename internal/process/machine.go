@@ -415,9 +415,9 @@ func (m *Machine) deadline() time.Time {
 		at = earlier(at, open)
 	}
 	if at.IsZero() {
-		return m.m.NextRun
+		return m.nextRunDeadline()
 	}
-	return earlier(m.m.NextRun, at)
+	return earlier(m.nextRunDeadline(), at)
 }
 
 // stateDeadline returns the next timeout of the current state, or zero if there is none.

@@ -13,6 +13,7 @@ func TestOutcomes(t *testing.T) {
 		job.IsCurrent = !job.LacksMajority
 		return Ownership{Leased: true, RunsOn: runsOn, Job: job}
 	}
+	unplaced := Ownership{Leased: true, Unplaced: true}
 	run := []any{DoSchedule{}, time.Minute, TimerFired{}, ChildSpawned{PID: 12}}
 	for _, c := range []struct {
 		name string
@@ -43,7 +44,10 @@ func TestOutcomes(t *testing.T) {
 		{"node drained after an overlap", []any{leased("n2", ClusterJob{RunningOn: "n2"}), DoSchedule{}, time.Minute,
 			TimerFired{}, leased("", ClusterJob{}), missDelay, TimerFired{}},
 			"1 skipped: the previous run had not ended on n2", ""},
-		{"no node chosen yet", []any{Ownership{Leased: true, Unplaced: true}, DoSchedule{}, time.Minute, TimerFired{},
+		{"node chosen a moment late", []any{unplaced, DoSchedule{}, time.Minute, TimerFired{}, time.Second,
+			leased("", ClusterJob{}), LeaseChecked{}, LeaseChecked{}, ChildSpawned{PID: 12}, exit(0), missDelay, TimerFired{}},
+			"", RunSucceeded},
+		{"node chosen too late", []any{unplaced, DoSchedule{}, time.Minute + placementWait, TimerFired{},
 			leased("", ClusterJob{}), missDelay, TimerFired{}}, "1 missed: " + reasonNotTaken, RunMissed},
 		{"others ran it meanwhile", []any{leased("", ClusterJob{LastBegun: noon.Unix() - 3600}),
 			DoSchedule{Due: noon.Add(-3 * time.Hour)}, missDelay, TimerFired{}}, "", ""},

@@ -52,7 +52,7 @@ func (s *step) runDueSchedule() {
 		s.skipPausedRuns()
 		return
 	}
-	if s.isDue(s.m.NextRun) {
+	if s.isDue(s.nextRunDeadline()) {
 		due := s.m.NextRun
 		s.m.NextRun = s.runAfter(due)
 		s.logMissedRuns(due)
