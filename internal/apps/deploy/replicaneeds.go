@@ -48,8 +48,11 @@ func (t *draftOrder) findStartingTurn(p *placedProcess) int {
 // orderAroundNewReplicas changes the order of the turns if a new replicated program would start too late for a process
 // that waits for it. It must follow planPace. first is the value of --first.
 func (d *driver) orderAroundNewReplicas(t *draftOrder, first string) {
+	if t.IsAllAtOnce {
+		return
+	}
 	needs := t.listSetProcesses(d.view()).listReplicaNeeds()
-	if !t.IsAllAtOnce && slices.ContainsFunc(needs, t.isMetTooLate) {
+	if slices.ContainsFunc(needs, t.isMetTooLate) {
 		t.Pace = rollout.Pace{}
 		d.putNeededReplicasFirst(t, needs, first)
 	}
