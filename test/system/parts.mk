@@ -33,5 +33,6 @@ $(SKIPPED): $(shell find . -name '*_test.go' -not -path './test/*')
 preinstall:
 	$(GO) -C tools test -count=1 -run '^TestPreinst' ./package
 
+# SHORT=1 leaves out the longest cases.
 blackbox:
-	$(BUILT) test/blackbox/run --retry
+	$(BUILT) test/blackbox/run --retry $(if $(SHORT),--short)

@@ -47,6 +47,11 @@ class Job:
         return 900 if self.kind is Kind.CLUSTER else 120 + 60 * len(self.tests)
 
     @property
+    def is_long_case(self) -> bool:
+        """Reports whether the job is a case that takes a minute or more."""
+        return self.kind is Kind.CASE and self.weight >= 6
+
+    @property
     def weight(self) -> int:
         """Returns N of a line "# weight: N", which is roughly the duration in tens of seconds."""
         found = re.search(r"^# weight: (\d+)", self.path.read_text(), re.MULTILINE)

@@ -38,6 +38,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--list", action="store_true", help="print the ids of the tests, and run nothing")
     add("--peer", action="store_true", help="test the real Supervisor, and the real Supvisors if it is installed")
     add("--retry", action="store_true", help="repeat once, alone, what timed out or could not be set up")
+    add("--short", action="store_true", help="leave out the cases that take a minute or more")
     arguments = parser.parse_args()
     if arguments.jobs < 1:
         parser.error("-j must be at least 1")
@@ -158,7 +159,7 @@ def run_all() -> int:
         os.environ.pop("SUDO_UID", None)  # Otherwise "supvisors import" runs programs as the caller of sudo.
         select_programs(arguments.peer)
     paths = [path.resolve() for path in arguments.paths] or (peer_suites() if arguments.peer else [CONFORMANCE, CASES])
-    jobs = find_jobs(paths, arguments.keyword)
+    jobs = [job for job in find_jobs(paths, arguments.keyword) if not (arguments.short and job.is_long_case)]
     if not jobs:
         sys.exit("no test matches: test/blackbox/run --list prints the ids of all tests")
     if arguments.list:
