@@ -6,7 +6,11 @@
 . "$(dirname "$0")/../lib.bash"
 port=31740 nodes=3
 
-all_run() { [ "$(at 3 sstatus | grep -c ' RUNNING ')" = 1000 ]; }
+# Each question would cost a daemon CPU time, so the kernel is asked first.
+all_run() {
+	[ "$(pgrep --count --exact --parent "$node1,$node2,$node3" sleep)" = 1000 ] &&
+		[ "$(at 3 sstatus | grep -c ' RUNNING ')" = 1000 ]
+}
 
 # cold_start APPLICATIONS: sets $cost to the CPU time of the busiest daemon, in clock ticks.
 cold_start() {
@@ -26,7 +30,7 @@ cold_start() {
 	done
 	until all_run; do
 		[ $SECONDS -lt $end ] || timed_out "the 1,000 processes of $1 applications do not run"
-		sleep 1 # Each question costs the daemon CPU time too.
+		sleep 1
 	done
 	cost=$(for daemon in $node1 $node2 $node3; do awk '{print $14 + $15}' "/proc/$daemon/stat"; done | sort -n | tail -n 1)
 	kill "$node1" "$node2" "$node3"
