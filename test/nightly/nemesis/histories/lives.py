@@ -89,7 +89,8 @@ class Ledger:
         os.mkfifo(folder / "never")
         (folder / "ledger").touch()
         self._notes = open(folder / "ledger")
-        self._lock = threading.Lock()  # It guards the file and the following lists.
+        self._lock = threading.Lock()  # It guards the file and the following attributes.
+        self._partial_note = ""  # A reader can see the beginning of a write before its end.
         self._lives: list[Life] = []
         self._overlaps: list[str] = []
         threading.Thread(target=self._follow, daemon=True).start()
@@ -124,7 +125,8 @@ class Ledger:
     def lives(self, program: str = "") -> list[Life]:
         """Returns the lives of one program, or else of all supervised programs, oldest first."""
         with self._lock:
-            for note in self._notes.readlines():
+            *notes, self._partial_note = (self._partial_note + self._notes.read()).split("\n")
+            for note in notes:
                 self._add_note(note)
             for life in self._lives:
                 if life.ended == math.inf and not _exists(life.pid):
