@@ -15,8 +15,15 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
+const (
+	// patience is the timeout of a check that should get a response, even on a busy machine.
+	patience = 30 * time.Second
+	// noResponse is the result of expectAnswer for a server that hangs.
+	noResponse = "no response within 0.5 s"
+)
+
 // answer runs a check that is written in configuration syntax, and returns its first result.
-func answer(t *testing.T, check string) error {
+func answer(t *testing.T, check string, timeout time.Duration) error {
 	t.Helper()
 	c, err := process.ParseCheck(check)
 	if err != nil {
@@ -25,7 +32,7 @@ func answer(t *testing.T, check string) error {
 	p := New()
 	defer p.Close()
 	told := make(chan error, 100)
-	p.Start(Request{Check: c, Timeout: 500 * time.Millisecond}, func(err error) { told <- err })
+	p.Start(Request{Check: c, Timeout: timeout}, func(err error) { told <- err })
 	select {
 	case err := <-told:
 		return err
@@ -37,8 +44,12 @@ func answer(t *testing.T, check string) error {
 
 func expectAnswer(t *testing.T, check, want string) {
 	t.Helper()
+	timeout := patience
+	if want == noResponse {
+		timeout = 500 * time.Millisecond
+	}
 	got := ""
-	if err := answer(t, check); err != nil {
+	if err := answer(t, check, timeout); err != nil {
 		got = err.Error()
 	}
 	if got != want {
@@ -149,7 +160,7 @@ func fullPort(t *testing.T) string {
 
 // The check fails for a program whose accept queue is full.
 func TestFull(t *testing.T) {
-	expectAnswer(t, "tcp://"+fullPort(t), "no response within 0.5 s")
+	expectAnswer(t, "tcp://"+fullPort(t), noResponse)
 
 	path := filepath.Join(t.TempDir(), "socket")
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)

@@ -50,7 +50,7 @@ func TestHTTP(t *testing.T) {
 	for page, want := range map[string]string{
 		"/fine": "", "/fine?a=b#c": "", "/empty": "", "/moved": "", "/stream": "", "/größe": "",
 		"/missing": "HTTP status 404", "/private": "HTTP status 401", "/starting": "HTTP status 503",
-		"/hanging": "no response within 0.5 s",
+		"/hanging": noResponse,
 		"/dead":    "closed without a response",
 		"/boasts":  "more than 65536 bytes of HTTP header",
 	} {
@@ -77,7 +77,7 @@ func TestNotHTTP(t *testing.T) {
 		fmt.Fprintf(conn, "+%s\r\n", strings.Repeat("é", 1000))
 		conn.Read(make([]byte, 1000))
 	}()
-	err := answer(t, "http://"+l.Addr().String())
+	err := answer(t, "http://"+l.Addr().String(), patience)
 	if err == nil || !strings.HasPrefix(err.Error(), `malformed HTTP response "+éé`) ||
 		!strings.HasSuffix(err.Error(), "é…") || len(err.Error()) > maxErrorLength+3 {
 		t.Errorf("%v", err)
