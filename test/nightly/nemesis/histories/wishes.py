@@ -143,9 +143,10 @@ class Wishes:
             self.states[unit].add(state)
 
     def _is_certain(self, event: Event) -> bool:
-        """Reports whether a command has succeeded for the whole cluster."""
+        """Reports whether a command has taken effect for the whole cluster."""
         was_cut_off = event.line.host not in self.journal.present_at(event.began)
-        return event.status == 0 and not (was_cut_off and self.journal.allow(Exempt.BOTH_SIDES_ACCEPT_COMMANDS))
+        has_effect = event.status == 0 or "the requested count is kept" in event.output
+        return has_effect and not (was_cut_off and self.journal.allow(Exempt.BOTH_SIDES_ACCEPT_COMMANDS))
 
     def _record_process_command(self, event: Event) -> None:
         state = STOP if event.action == "stop" else RUN
