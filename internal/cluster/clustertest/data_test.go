@@ -49,12 +49,12 @@ func TestPlantedInData(t *testing.T) {
 		{
 			Fault: "an older disk catches up with a newer copy by sending copies to another node",
 			File:  "internal/cluster/sticky/counter.go", Fix: "next[receiver]++", Without: `next[""]++`,
-			Test: "TestSimulationData", Violation: "replaced a newer copy|has not recovered on the older disk",
+			Test: "TestSimulationData", Violation: "has not recovered on the older disk",
 		},
 		{
 			Fault: "an interrupted copy is taken for an older disk",
 			File:  "internal/cluster/sticky/counter.go", Fix: "c[receiver] < count", Without: "c[receiver] != count",
-			Test: "TestSimulationData", Violation: "has kept its disk|has not recovered on the older disk",
+			Test: "TestSimulationData", Violation: "has not recovered on the older disk",
 		},
 	})
 }

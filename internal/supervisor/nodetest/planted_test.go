@@ -28,7 +28,7 @@ func TestPlanted(t *testing.T) {
 			Fault: "a start of a program that is stopping is refused",
 			File:  "internal/process/table.go", Fix: "startAfterStop,", Without: "alreadyStarted,",
 			Story:     "start-while-stopping",
-			Violation: "was to be up",
+			Violation: "was to be up, but IsStoppedEverywhere is true",
 		},
 		{
 			Fault:     "a stop that a user requests while the disk is full is lost",
@@ -36,7 +36,7 @@ func TestPlanted(t *testing.T) {
 			Fix:       "data.Bytes(), mode.keeps)",
 			Without:   "data.Bytes(), false)",
 			Story:     "stop-with-full-disk",
-			Violation: "was to be down",
+			Violation: "was to be down, but IsStoppedEverywhere is false",
 		},
 		{
 			Fault:     "what a user requests of all programs counts for those that the user may not operate",
