@@ -159,7 +159,7 @@ func (c *command) covers(p subject) (may, surely bool) {
 		surely = (isNamed || c.name == "all") && c.host() == p.host
 		return surely, surely
 	}
-	// What "all" means of the cluster's processes depends on where they are at that moment.
+	// Which managed processes "all" covers depends on where they run at that moment.
 	return isNamed || c.name == "all", isNamed
 }
 

@@ -283,7 +283,7 @@ func (n *node) checkNumbers(all []supervisor.Process) {
 const transitionTimeout = 2 * time.Minute
 
 // checkState checks that the state of a process matches its configuration and the requests of users. isStopped is
-// what the book of the process says.
+// the result of IsStoppedEverywhere.
 func (n *node) checkState(info process.Info, spec *process.Spec, isStopped bool) {
 	ns, state := info.Namespec(), info.State
 	n.mu.Lock()

@@ -310,7 +310,7 @@ func (l *loop) handleFollowerReport(p *peer, message any) {
 		if known := p.meta.Epoch; known != "" && known != w.epoch {
 			l.reportLeft(p, Restarted)
 			if p.meta.isOlder() && p.gossipedEpoch != w.epoch {
-				p.meta.Version = "" // The new run may be of another release, which gossip has yet to tell.
+				p.meta.Version = "" // The new run may be of another release, and its version has not arrived yet.
 			}
 		}
 		p.meta.Epoch = w.epoch
