@@ -92,6 +92,41 @@ func TestLostSnapshotIsSentAgain(t *testing.T) {
 	}
 }
 
+func TestResumedMemberGetsMissingEntriesOnce(t *testing.T) {
+	w, leader, follower := newSettledWorld(t)
+	w.want(leader, processes[0], 0)
+	g := leader.core.group
+	w.run(w.lease, nil)
+	follower.thaws = w.now + 10*w.lease
+	w.run(10*w.lease-time.Millisecond, nil)
+
+	// The follower responds to its whole backlog before the leader sees any response.
+	for _, m := range follower.backlog {
+		follower.core.Receive(w.time(follower), m)
+	}
+	responses := follower.core.Effects(w.time(follower)).Send
+	appends := 0
+	for _, response := range responses {
+		inner := new(pb.Message)
+		if response.To != leader.name || proto.Unmarshal(response.Raft, inner) != nil ||
+			inner.GetType() != pb.MsgHeartbeatResp {
+			continue
+		}
+		leader.core.Receive(w.time(leader), response)
+		for _, m := range leader.core.Effects(w.time(leader)).Send {
+			if m.To == follower.name && proto.Unmarshal(m.Raft, inner) == nil && inner.GetType() == pb.MsgApp {
+				appends++
+			}
+		}
+	}
+	if !g.isLeader() || len(responses) < 50 {
+		t.Fatalf("got %d responses, want a long backlog and the same leader", len(responses))
+	}
+	if appends != 1 {
+		t.Errorf("the leader has sent %d appends, want 1", appends)
+	}
+}
+
 // respond delivers the pending messages of the leader to h, and the responses to the leader, which has not processed them
 // yet. Messages for other hosts are lost. It returns the types of the delivered messages.
 func (w *world) respond(leader, h *host) (types []pb.MessageType) {

@@ -134,6 +134,13 @@ func (l *Link) Receive() ([]byte, error) {
 	return l.patches.decode(frame[:size])
 }
 
+// HasMessage reports whether the next message has already been read from the connection, so that Receive will not block.
+func (l *Link) HasMessage() bool {
+	buffered, _ := l.in.Peek(l.in.Buffered()) // Peeking at buffered bytes cannot fail.
+	size, n := binary.Uvarint(buffered)
+	return n > 0 && size <= maxPatch && n+int(size)+tagSize <= len(buffered)
+}
+
 func (l *Link) tag(patch []byte) []byte {
 	l.frameCount++
 	l.mac.Reset()

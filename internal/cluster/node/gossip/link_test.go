@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"io"
@@ -63,6 +64,29 @@ func TestLinkSendsDifferences(t *testing.T) {
 	}
 	if wire.Len() > 20 {
 		t.Errorf("one changed byte takes %d", wire.Len())
+	}
+}
+
+func TestLinkHasMessage(t *testing.T) {
+	out, in, _ := linked(t)
+	var wire bytes.Buffer
+	out.out = &wire
+	if err := out.Send([]byte("one"), []byte("two"), []byte("three")); err != nil {
+		t.Fatal(err)
+	}
+	// The last byte arrives later than the others.
+	early, late := wire.Bytes()[:wire.Len()-1], wire.Bytes()[wire.Len()-1:]
+	in.in = bufio.NewReader(io.MultiReader(bytes.NewReader(early), bytes.NewReader(late)))
+	for _, want := range []struct {
+		message string
+		hasNext bool
+	}{{"one", true}, {"two", false}, {"three", false}} {
+		if got, err := in.Receive(); string(got) != want.message || err != nil {
+			t.Fatalf("Receive() = %q, %v, want %q", got, err, want.message)
+		}
+		if got := in.HasMessage(); got != want.hasNext {
+			t.Errorf("HasMessage() after %q = %t, want %t", want.message, got, want.hasNext)
+		}
 	}
 }
 

@@ -28,7 +28,7 @@ func (p *Part) receiveBatch(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for _, m := range messages {
-		p.handleMessage(m)
+		p.handleMessages([]lease.Message{m})
 	}
 	w.WriteHeader(http.StatusNoContent)
 }
