@@ -15,7 +15,7 @@ from pathlib import Path
 
 from .execute import Result, can_isolate, cancelled, run_job
 from .jobs import CASES, CONFORMANCE, ROOT, Job, Kind, can_import, find_jobs
-from .schedule import Limits, start_order
+from .schedule import START_INTERVAL, Limits, Load, start_order
 
 # If more jobs than this fail, the load of the machine is not the cause, and --retry does not run them again.
 MAX_RETRIES = 20
@@ -90,16 +90,19 @@ def run_jobs(jobs: list[Job], limits: Limits, verbose: bool) -> dict[Job, list[R
     started: dict[Path, float] = {}
     waiting = start_order(jobs)
     running: dict[Future[list[Result]], Job] = {}
+    load = Load()
 
     pool = ThreadPoolExecutor(limits.total)
     try:
         while waiting or running:
-            for job in list(waiting):
-                if limits.admits(job, list(running.values())):
-                    waiting.remove(job)
-                    started.setdefault(job.path, time.monotonic())
-                    running[pool.submit(run_job, job, limits.isolate)] = job
-            future = wait(running, return_when=FIRST_COMPLETED).done.pop()
+            if job := limits.next_job(waiting, list(running.values()), load.sample()):
+                waiting.remove(job)
+                started.setdefault(job.path, time.monotonic())
+                running[pool.submit(run_job, job, limits.isolate)] = job
+            done = wait(running, START_INTERVAL, FIRST_COMPLETED).done
+            if not done:
+                continue
+            future = done.pop()
             job = running.pop(future)
             results[job] = future.result()
             for result in results[job]:
