@@ -37,9 +37,8 @@ class Load:
 
     def sample(self) -> float:
         """Adds the present load to the average, and returns the average."""
-        runnable = (
-            int(Path("/proc/loadavg").read_text().split()[3].partition("/")[0]) - 1
-        )  # This thread is one of them.
+        threads = Path("/proc/loadavg").read_text().split()[3]  # "RUNNABLE/ALL"
+        runnable = int(threads.partition("/")[0]) - 1  # This thread is one of them.
         now = time.monotonic()
         weight = 1 - math.exp((self.sampled_at - now) / self.WINDOW)
         self.average += weight * (runnable / (os.cpu_count() or 1) - self.average)
