@@ -145,6 +145,8 @@ func TestLeftGroup(t *testing.T) {
 	h.Write("conf", basics+"[program:orphan]\ncommand=@SELF@ play orphan @DIR@/orphan\nstartsecs=0\nautorestart=false\nkillasgroup=true\nstopwaitsecs=1\n")
 	r := h.Start()
 	h.Until("it has ended", func() bool { return h.Read("orphan") != "" && strings.Contains(h.Read("log"), "exited: orphan") })
+	// The daemon records the exit in the background, so the log can be ahead of the record.
+	h.Until("the exit is recorded", func() bool { return strings.Contains(h.Read("pid.state/children"), `"ended":`) })
 	first := h.Read("orphan")
 	r.Kill()
 	r = h.Start()
