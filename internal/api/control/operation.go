@@ -70,6 +70,7 @@ func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
 	o.awaitLocations(ctx, verb, names)
 	o.confirmLocations(ctx, names)
 	if verb == ops.Start {
+		o.awaitEndOfConflict(ctx, names)
 		o.awaitSilentNodes(ctx, names)
 	}
 	if verb == ops.Stop {
