@@ -241,7 +241,8 @@ class Wishes:
         count = int(event.name.partition("=")[2])
         # The stop of the whole program also covers the replicas that are added later.
         may_be_stopped = any(
-            each.action == "stop" and each.name == "worker" and each.began < event.ended for each in self.journal.events
+            each.action == "stop" and each.name in ("worker", "worker:*") and each.began < event.ended
+            for each in self.journal.events
         ) and any(STOP in states for unit, states in self.states.items() if unit.program == "worker")
         for number in range(min(self.workers), count):
             unit = Unit("worker", f"worker_{number}")
