@@ -31,11 +31,9 @@ func (o *operation) awaitEndOfConflict(ctx context.Context, words []string) {
 	}
 	deadline := time.Now().Add(conflictTimeout)
 	for len(o.locations.Names(isInConflict)) > 0 && time.Now().Before(deadline) && wakeup.Sleep(ctx, conflictPause) {
-		locations, err := Locate(ctx, o.runner.Call)
-		if err != nil || len(locations) == 0 {
+		if !o.relocate(ctx) {
 			return
 		}
-		o.locations = locations
 		o.confirmLocations(ctx, words)
 	}
 }

@@ -93,12 +93,7 @@ func (o *operation) awaitLocations(ctx context.Context, verb ops.Verb, words []s
 	o.elections.waitWhile(ctx, func() bool {
 		// The state is read first, so that the locations are never older than the end of the election.
 		isElecting := o.isElecting(ctx)
-		locations, err := Locate(ctx, o.runner.Call)
-		if err != nil || len(locations) == 0 {
-			return false
-		}
-		o.locations = locations
-		return isElecting && len(locations.Names(needsMaster)) > 0
+		return o.relocate(ctx) && isElecting && len(o.locations.Names(needsMaster)) > 0
 	})
 }
 

@@ -122,6 +122,16 @@ type processInfo struct {
 	State int `xmlrpc:"state"`
 }
 
+// relocate reads the locations again, and reports whether the server has returned any. Otherwise the old ones stay.
+func (o *operation) relocate(ctx context.Context) bool {
+	locations, err := Locate(ctx, o.runner.Call)
+	if err != nil || len(locations) == 0 {
+		return false
+	}
+	o.locations = locations
+	return true
+}
+
 // confirmLocations refreshes the locations of the selected processes by querying the nodes that run them, or
 // ran them last. The server learns of a change with a short delay, which would mislead a command that directly
 // follows another. The entries for a node that does not respond stay unchanged.

@@ -22,14 +22,9 @@ const silenceTimeout = 30 * time.Second
 func (o *operation) awaitSilentNodes(ctx context.Context, words []string) {
 	words = slices.DeleteFunc(slices.Clone(words), func(word string) bool { return word == "all" })
 	for end := time.Now().Add(silenceTimeout); len(o.listUnconfirmed(words)) > 0 && time.Now().Before(end); {
-		if !wakeup.Sleep(ctx, electionPause) {
+		if !wakeup.Sleep(ctx, electionPause) || !o.relocate(ctx) {
 			return
 		}
-		locations, err := Locate(ctx, o.runner.Call)
-		if err != nil || len(locations) == 0 {
-			return
-		}
-		o.locations = locations
 		o.awaitLocations(ctx, ops.Start, words) // The lost node may have been the Master.
 		o.confirmLocations(ctx, words)
 	}
