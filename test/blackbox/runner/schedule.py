@@ -57,7 +57,7 @@ class Limits:
 
     def next_job(self, waiting: list[Job], running: list[Job], load: float) -> Job | None:
         """Returns the first waiting job that may start now, if any."""
-        # More jobs would not end sooner on a busy machine, and their daemons would miss leases and deadlines.
+        # With more jobs on a busy machine, the daemons would miss leases and deadlines.
         if load > MAX_LOAD and len(running) >= MIN_JOBS:
             return None
         return next((job for job in waiting if self.admits(job, running)), None)
